@@ -7,8 +7,9 @@ import { basename, join, posix } from 'node:path'
 import { formatLink, pack } from '../web/link.js'
 import { BUILD, ROOT, SITE } from './paths.js'
 
-// The parts of a chapter that may get a link: a block of code, a link, and inline code.
-const TOKEN = /^```(?<info>.*)\n(?<block>[^]*?)^```$|\[(?<label>[^[\]]*)\]\((?<target>[^)]*)\)|`(?<code>[^`]+)`/gm
+// The parts of a chapter that may get a link: a block of code, a link, and inline code. A block in
+// a list gets none, but has to be matched: its fences would otherwise count as inline code.
+const TOKEN = /^```(?<info>.*)\n(?<block>[^]*?)^```$|^ +```[^]*?^ +```$|\[(?<label>[^[\]]*)\]\((?<target>[^)]*)\)|`(?<code>[^`]+)`/gm
 const COMMAND = /^(?:\$ )?heardof (?<verb>check|explore|prove|explain|mutants|simulate) (?<subject>\S+)(?<options>.*)$/
 
 const hasOneAlgorithm = text => text.match(/^#\[spec\b/gm)?.length === 1 && text.includes('#[process]')
@@ -39,7 +40,7 @@ class Chapter {
     for (const { 0: token, groups: { info, block, label, target, code } } of markdown.matchAll(TOKEN)) {
       if (block !== undefined) replacements.push(token + (await this.linksAfter(info, block)))
       else if (target !== undefined) replacements.push(await this.retarget(label, target))
-      else replacements.push(await this.inline(code))
+      else replacements.push(code === undefined ? token : await this.inline(code))
     }
     return markdown.replace(TOKEN, () => replacements.shift())
   }
