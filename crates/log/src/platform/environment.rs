@@ -5,6 +5,7 @@
 
 use super::fs::{FileSystem, OsFiles};
 use heardof_net::Deadline;
+use std::cell::Cell;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
@@ -109,7 +110,7 @@ impl Environment {
     #[inline]
     pub(crate) fn free<T: Send + 'static>(&self, value: Option<T>) {
         if let Some(value) = value {
-            drop(self.bulky(value));
+            free_in(&*self.system, value);
         }
     }
 
@@ -133,9 +134,26 @@ impl<T: Send> Bulky<T> {
 
 impl<T: Send> Drop for Bulky<T> {
     fn drop(&mut self) {
-        let value = self.value.take();
-        self.system.worker().submit(Box::new(move || drop(value)));
+        if !IS_IN_BACKGROUND.get() {
+            free_in(&*self.system, self.value.take());
+        }
     }
+}
+
+thread_local! {
+    /// This thread runs a job or frees a value, so it may as well drop a [`Bulky`] itself.
+    static IS_IN_BACKGROUND: Cell<bool> = const { Cell::new(false) };
+}
+
+fn in_background<T>(work: impl FnOnce() -> T) -> T {
+    let outer = IS_IN_BACKGROUND.replace(true);
+    let result = work();
+    IS_IN_BACKGROUND.set(outer);
+    result
+}
+
+fn free_in<T: Send + 'static>(system: &dyn System, value: T) {
+    system.worker().submit(Box::new(move || in_background(|| drop(value))));
 }
 
 impl fmt::Debug for Environment {
@@ -156,7 +174,7 @@ impl<T: Send + 'static> Job<T> {
         let result = Arc::new(Mutex::new(None));
         let shared = result.clone();
         worker.submit(Box::new(move || {
-            let outcome = catch_unwind(AssertUnwindSafe(work));
+            let outcome = in_background(|| catch_unwind(AssertUnwindSafe(work)));
             *lock(&shared) = Some(outcome);
         }));
         Job { worker, result }
