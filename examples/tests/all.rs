@@ -3,11 +3,9 @@
 mod archive;
 mod book;
 mod counter;
-mod earlier;
 mod http;
 mod inventory;
 mod kv;
-mod names;
 mod sql;
 mod sqlite;
 mod starter;
