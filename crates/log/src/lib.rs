@@ -124,6 +124,7 @@ pub mod simulation;
 pub mod snapshot;
 #[cfg(feature = "sqlite")]
 pub mod sqlite;
+mod stored;
 
 pub use activity::Hang;
 pub use backup::{Backup, BackupError};
