@@ -4,6 +4,7 @@
 //! The files become the modules of one crate in `target/identities`. A file that rustc rejects is
 //! tried in a `#[pure] mod`, and is then left out.
 
+use heardof_language::PROBLEMS;
 use heardof_node::proof::{Record, Records};
 use heardof_reader::snapshot::Snapshot;
 use heardof_reader::{CATALOGUE, File};
@@ -19,9 +20,9 @@ const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const PRELUDE: &str = r#"#![allow(warnings, arithmetic_overflow, unconditional_panic)]
 extern crate self as harness;
 macro_rules! cli { ($($any:tt)*) => {} }
-pub use heardof::core::describe as serve;
+pub use heardof_core::describe as serve;
 pub use heardof_algorithms::pbft_normal;
-pub type Described = Result<heardof::core::ir::Algorithm, heardof::core::describe::DescribeError>;
+pub type Described = Result<heardof_core::ir::Algorithm, heardof_core::describe::DescribeError>;
 pub struct Module<const NUMBER: usize>;
 pub trait Entry<const INDEX: usize> { fn serve() -> Described; }
 
@@ -61,10 +62,10 @@ impl Module {
             Err(_) => fs::read(path),
         };
 
-        let mut snapshot = Snapshot::read(origin, &load, heardof::cli::PROBLEMS).ok()?;
+        let mut snapshot = Snapshot::read(origin, &load, PROBLEMS).ok()?;
         let mut files = vec![File { path: origin.into(), text: text.clone() }];
         if snapshot.files.len() > 1 {
-            files = heardof_reader::read(origin, &load, heardof::cli::PROBLEMS).ok()?.files;
+            files = heardof_reader::read(origin, &load, PROBLEMS).ok()?.files;
         }
         let surroundings = heardof_reader::surroundings(&files, &load).ok()?;
         let mut records = vec![];
@@ -148,6 +149,7 @@ fn main() -> io::Result<ExitCode> {
                     profile.dev = { debug = false, incremental = false }\n\
                     [workspace]\n[dependencies]\nheardof.path = '../../crates/heardof'\n\
                     heardof-algorithms.path = '../../algorithms'\n\
+                    heardof-core.path = '../../crates/core'\n\
                     heardof-node.path = '../../crates/node'\n";
     fs::create_dir_all(directory.join("src"))?;
     fs::write(directory.join("Cargo.toml"), manifest)?;

@@ -2,9 +2,10 @@
 //! here, which the program reads. Compiled are only those that `bench` puts under load.
 
 use heardof::cli::Registry;
-use heardof::cli::bench::Benched;
-use heardof::cli::text::Text;
 use heardof::prelude::Pid;
+use heardof_cli::bench::Benched;
+use heardof_cli::text::Text;
+use heardof_language::PROBLEMS;
 
 pub use heardof_algorithms::{
     LastVoting, OneThirdRule, SlotVoting, last_voting, one_third_rule, slot_voting,
@@ -166,7 +167,7 @@ const NEWCOMER: &[Text] = &[
 pub fn registry() -> Registry {
     let registry = Registry::new()
         .built_like(|zero| zero - 1)
-        .with_problems(heardof::cli::PROBLEMS)
+        .with_problems(PROBLEMS)
         .with_texts(ALGORITHMS)
         .with_generic(text!("replicated"))
         .with_listing(include_str!("../testdata/list.txt"))
@@ -203,12 +204,12 @@ pub fn registry() -> Registry {
 
 /// Adds the published wrong variants.
 pub fn published(registry: Registry) -> Registry {
-    registry.with_problems(heardof::cli::PROBLEMS).with_texts(PUBLISHED)
+    registry.with_problems(PROBLEMS).with_texts(PUBLISHED)
 }
 
 /// Adds the mistakes of newcomers.
 pub fn newcomer(registry: Registry) -> Registry {
-    registry.with_problems(heardof::cli::PROBLEMS).with_texts(NEWCOMER)
+    registry.with_problems(PROBLEMS).with_texts(NEWCOMER)
 }
 
 /// Adds those that `bench` puts under load, with values of 16 bytes.

@@ -7,10 +7,10 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    heardof::cli::embed_sources(heardof_bundle::sources!());
-    heardof::cli::embed_book(heardof_bundle::book!());
-    heardof::cli::set_version(heardof_bundle::version!("algorithms/catalogue"));
-    heardof::cli::set_package_directory(env!("CARGO_MANIFEST_DIR"));
+    heardof_cli::embed_sources(heardof_bundle::sources!());
+    heardof_cli::embed_book(heardof_bundle::book!());
+    heardof_cli::set_version(heardof_bundle::version!("algorithms/catalogue"));
+    heardof_cli::set_package_directory(env!("CARGO_MANIFEST_DIR"));
 
     heardof::cli::main(heardof_catalogue::registry())
 }

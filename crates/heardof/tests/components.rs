@@ -6,8 +6,8 @@ mod layered;
 mod nested;
 
 use crate::drafts::{read, violated};
-use heardof::core::describe;
-use heardof::core::ir::components::Component;
+use heardof_core::describe;
+use heardof_core::ir::components::Component;
 
 const LAYERED: &str = include_str!("../../../testdata/components/layered.rs");
 const NESTED: &str = include_str!("../../../testdata/components/nested.rs");

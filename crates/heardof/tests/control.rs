@@ -6,10 +6,10 @@
 mod cases;
 
 use cases::{Control, Pair, Role};
-use heardof::core::Program;
-use heardof::core::datum::Datum;
-use heardof::core::machine::{Machine, Moment, Native};
 use heardof::prelude::*;
+use heardof_core::Program;
+use heardof_core::datum::Datum;
+use heardof_core::machine::{Machine, Moment, Native};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::path::Path;

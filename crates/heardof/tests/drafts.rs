@@ -1,10 +1,10 @@
 //! First drafts of deployed protocols, in ordinary Rust. Each gets a verdict, and the same one as a
 //! file and when it is compiled.
 
-use heardof::core::describe::Described;
-use heardof::core::ir::Algorithm;
-use heardof::core::machine::{Interpreted, Machine, Native};
 use heardof_check::{Options, Report, check};
+use heardof_core::describe::Described;
+use heardof_core::ir::Algorithm;
+use heardof_core::machine::{Interpreted, Machine, Native};
 use std::path::Path;
 
 /// The only algorithm of a source, or its errors.

@@ -4,9 +4,9 @@
 mod module;
 
 use crate::drafts::{read, violated};
-use heardof::core::machine::Interpreted;
 use heardof::prelude::*;
 use heardof_check::{Options, check};
+use heardof_core::machine::Interpreted;
 
 #[test]
 fn a_module_needs_one_attribute() {

@@ -4,7 +4,7 @@
 mod every_kind;
 
 use crate::drafts::{read, violated};
-use heardof::core::describe;
+use heardof_core::describe;
 
 #[test]
 fn every_item_means_what_rustc_says() {

@@ -1,9 +1,9 @@
 //! Compiled algorithms in which a name has two meanings, or a mark refers to nothing: `describe`
 //! refuses them.
 
-use heardof::core::describe;
-use heardof::core::describe::Described;
-use heardof::core::ir::{Boundary, SpecKind};
+use heardof_core::describe;
+use heardof_core::describe::Described;
+use heardof_core::ir::{Boundary, SpecKind};
 
 /// An algorithm `P` in a module, with these items, rounds, problems and specification functions.
 macro_rules! algorithm {

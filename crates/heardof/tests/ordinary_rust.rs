@@ -1,7 +1,7 @@
 //! Ordinary Rust around an algorithm is accepted unless the algorithm depends on it.
 
-use heardof::core::describe;
 use heardof::prelude::*;
+use heardof_core::describe;
 
 /// Has everything that the IR erases or takes for a method of `Ord`.
 #[derive(Data)]
@@ -108,7 +108,7 @@ algorithm!(star, |p, _mailbox| { p.same = *p.a == *p.b });
 fn what_the_algorithm_does_not_use_is_accepted() {
     let algorithm = describe::<unused::P>().expect("it is valid");
     assert!(
-        !heardof::core::ir::text::print_function(&algorithm.rounds[0].update).contains("ascribe")
+        !heardof_core::ir::text::print_function(&algorithm.rounds[0].update).contains("ascribe")
     );
     assert!(algorithm.halted.is_none() && algorithm.rounds[0].ready.is_none());
     assert_eq!([unused::P::LIMIT, method::P::LIMIT, star::P::LIMIT], [3; 3]);

@@ -1,6 +1,6 @@
 //! Nothing but the library makes a signature, and nothing makes a key forget one.
 
-use heardof::core::ir::Algorithm;
+use heardof_core::ir::Algorithm;
 use std::path::Path;
 
 const SOURCE: &str = include_str!("pass/signed.rs");

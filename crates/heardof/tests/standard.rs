@@ -6,11 +6,11 @@
 mod cases;
 
 use cases::{Fault, Stage, Standard};
-use heardof::core::Program;
-use heardof::core::context::Coin;
-use heardof::core::datum::Datum;
-use heardof::core::machine::{Machine, Moment, Native};
 use heardof::prelude::*;
+use heardof_core::Program;
+use heardof_core::context::Coin;
+use heardof_core::datum::Datum;
+use heardof_core::machine::{Machine, Moment, Native};
 use std::cell::Cell;
 use std::time::Duration;
 
@@ -180,7 +180,7 @@ fn types_of_the_user_keep_their_meaning() {
     let text = native
         .algorithm()
         .all_functions()
-        .map(heardof::core::ir::text::print_function)
+        .map(heardof_core::ir::text::print_function)
         .collect::<String>();
     assert!(text.contains("(fn Duration::from_secs") && text.contains("(pv Result::Err"), "{text}");
     assert!(!text.contains("time::") && !text.contains("$result"), "{text}");

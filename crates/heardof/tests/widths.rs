@@ -1,11 +1,11 @@
 //! Numbers have one meaning: on the edges of every word, compiled code and the interpreter of its
 //! text have the same results, and are stuck for the same reason.
 
-use heardof::core::Program;
-use heardof::core::datum::{Datum, Sort};
-use heardof::core::machine::{Interpreted, Machine, Moment, Native, Stuck, Subject};
-use heardof::core::system::SystemData;
 use heardof::prelude::*;
+use heardof_core::Program;
+use heardof_core::datum::{Datum, Sort};
+use heardof_core::machine::{Interpreted, Machine, Moment, Native, Stuck, Subject};
+use heardof_core::system::SystemData;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 

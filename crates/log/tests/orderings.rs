@@ -2,8 +2,8 @@
 
 use crate::cluster::{Command, Counters, add, configs};
 use crate::members::{folder, with_disks};
-use heardof::core::assumptions::{Guarantee, Kind};
 use heardof_algorithms::StableLog;
+use heardof_core::assumptions::{Guarantee, Kind};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Batches, Builder, Config, Copies, Error, Log, OperationError, Ordering};
 use heardof_node::proposer::MAX_UNANNOUNCED_BYTES;

@@ -1,9 +1,9 @@
 //! Cluster files: what is read, and every refusal with its line.
 
-use heardof::core::{Datum, Pid, Value};
 use heardof_algorithms::LastVoting;
 use heardof_algorithms::flood_min::Crashes;
 use heardof_algorithms::last_voting::Leader;
+use heardof_core::{Datum, Pid, Value};
 use heardof_net::{Cluster, Options, Recovery, TransportKind, cluster::duration, run};
 use std::time::Duration;
 

@@ -1,9 +1,9 @@
 //! Refused peers, which both sides report by name, and processes with TLS.
 
 use crate::support::with_enough_time;
-use heardof::core::Pid;
-use heardof::core::spec::Specified;
 use heardof_algorithms::{ByzantineBenOr, LastVoting, OneThirdRule};
+use heardof_core::Pid;
+use heardof_core::spec::Specified;
 use heardof_net::{
     AUTHORITY, Cluster, Event, Issuance, NetError, Options, Outcome, TransportKind,
     make_certificates, reserve_addresses, run,

@@ -1,10 +1,10 @@
 //! Processes that end in the middle of a run and are started again with the same folder.
 
 use crate::support::with_enough_time;
-use heardof::core::spec::Specified;
-use heardof::core::trace::{Trace, fingerprint, replay};
-use heardof::core::{Datum, Pid};
 use heardof_algorithms::{BenOr, LastVoting};
+use heardof_core::spec::Specified;
+use heardof_core::trace::{Trace, fingerprint, replay};
+use heardof_core::{Datum, Pid};
 use heardof_net::{
     Cluster, Ending, Event, Options, Outcome, TransportKind, reserve_addresses, run,
 };

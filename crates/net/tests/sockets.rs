@@ -6,10 +6,10 @@
 //! --include-ignored --nocapture`.
 
 use crate::support::with_enough_time;
-use heardof::core::spec::Specified;
-use heardof::core::trace::{Trace, fingerprint, replay};
-use heardof::core::{Datum, Pid};
 use heardof_algorithms::{BenOr, LastVoting, OneThirdRule};
+use heardof_core::spec::Specified;
+use heardof_core::trace::{Trace, fingerprint, replay};
+use heardof_core::{Datum, Pid};
 use heardof_net::garbage::{Garbage, throw};
 use heardof_net::{
     Cluster, Ending, NetError, Options, Outcome, TransportKind, frame_header, reserve_addresses,

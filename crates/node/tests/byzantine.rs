@@ -1,15 +1,15 @@
 //! Correct nodes and a scripted member that lies, on a network that delivers every frame after one
 //! millisecond.
 
-use heardof::core::Datum;
-use heardof::core::describe::describe;
-use heardof::core::process::Faults;
-use heardof::core::value::{digest_bytes, encoded};
 use heardof::prelude::*;
 use heardof_algorithms::{
     ByzantineBenOr, EigByz, PbftNormal, PhaseKing, byzantine_ben_or, eig_byz, pbft_normal,
     phase_king,
 };
+use heardof_core::Datum;
+use heardof_core::describe::describe;
+use heardof_core::process::Faults;
+use heardof_core::value::{digest_bytes, encoded};
 use heardof_node::limits::MAX_MESSAGE;
 use heardof_node::storage::Entry;
 use heardof_node::wire::SectionKind::{self, Ask, Decision, Here, Message, Pull};

@@ -3,14 +3,14 @@
 //! no round is left while it says `Block`.
 
 use crate::support::{Faults, MS, Virtual};
-use heardof::core::spec::Specified;
-use heardof::core::{Datum, Pid, Set, Value};
 use heardof_algorithms::flood_min::Crashes;
 use heardof_algorithms::last_voting::Leader;
 use heardof_algorithms::two_phase_commit::Manager;
 use heardof_algorithms::{
     BenOr, FloodMin, LastVoting, LatticeAgreement, OneThirdRule, TwoPhaseCommit,
 };
+use heardof_core::spec::Specified;
+use heardof_core::{Datum, Pid, Set, Value};
 
 /// One run with everything checked; the cluster, for what is particular.
 fn run<P: Specified>(

@@ -1,10 +1,10 @@
 //! Guarded logs in virtual time, on a network that loses, repeats and reorders frames. Their
 //! disks are lost, swapped and rolled back.
 
-use heardof::core::context::Coin;
-use heardof::core::ir::typed::Typed;
 use heardof::prelude::*;
 use heardof_algorithms::StableLog;
+use heardof_core::context::Coin;
+use heardof_core::ir::typed::Typed;
 use heardof_node::limits::{HEARTBEAT_INTERVAL, MISSED_HEARTBEATS};
 use heardof_node::storage::Entry;
 use heardof_node::{Attempt, Config, Exclusion, LongLived, NoApp, Node, Notice, Offer, Output};

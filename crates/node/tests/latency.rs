@@ -2,8 +2,8 @@
 //! may take from it. All times are virtual.
 
 use crate::timed::{Cluster, MS, SECOND};
-use heardof::core::context::Coin;
 use heardof::prelude::*;
+use heardof_core::context::Coin;
 
 type Sickness = (&'static str, fn(&mut Cluster));
 

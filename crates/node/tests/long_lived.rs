@@ -1,10 +1,10 @@
 //! Long-lived nodes on a lossless network in virtual time: what a request costs, and what recovery
 //! accepts. Faults are the subject of the simulator.
 
-use heardof::core::context::Coin;
-use heardof::core::describe::describe;
 use heardof::prelude::*;
 use heardof_algorithms::Raft;
+use heardof_core::context::Coin;
+use heardof_core::describe::describe;
 use heardof_node::limits::LONGEST_REST;
 use heardof_node::storage::Entry;
 use heardof_node::{Attempt, Config, LongLived, NoApp, Node, Offer, Output, RecoverError, wire};
@@ -219,7 +219,7 @@ fn the_record_of_a_node_without_a_journal_is_recovered() {
 fn arbitrary_signals_stop_no_process() {
     let mut cluster = Cluster::new();
     let header = wire::Header {
-        cluster: heardof::core::value::digest_bytes(b"test"),
+        cluster: heardof_core::value::digest_bytes(b"test"),
         fingerprint: 0,
         sender: Pid::new(1),
     };

@@ -2,10 +2,10 @@
 //! are over.
 
 use crate::interleaved::{MS, Network, Plan};
-use heardof::core::value::{digest_bytes, encoded};
 use heardof::prelude::*;
 use heardof_algorithms::last_voting::Leader;
 use heardof_algorithms::{BenOr, LastVoting, OneThirdRule};
+use heardof_core::value::{digest_bytes, encoded};
 use heardof_node::limits::*;
 use heardof_node::wire::{self, Header, Section, SectionKind};
 use heardof_node::{
@@ -679,11 +679,11 @@ fn what_the_application_knows_from_elsewhere_leaves_its_place() {
 
 #[test]
 fn a_panic_in_a_decision_for_an_archived_instance_stops_no_other() {
-    use heardof::core::{Datum, Sort, value::DecodeError};
+    use heardof_core::{Datum, Sort, value::DecodeError};
 
     #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     struct Touchy(u64);
-    impl heardof::core::Value for Touchy {
+    impl heardof_core::Value for Touchy {
         fn sort() -> Sort {
             u64::sort()
         }

@@ -1,10 +1,10 @@
 //! What a process says of communication predicates that it sees broken.
 
-use heardof::core::{Pid, Set};
 use heardof_algorithms::flood_min::Crashes;
 use heardof_algorithms::last_voting::Leader;
 use heardof_algorithms::phase_king::Faulty;
 use heardof_algorithms::{FloodMin, LastVoting, OneThirdRule, PhaseKing};
+use heardof_core::{Pid, Set};
 use heardof_node::Monitor;
 
 fn set(of: &[usize]) -> Set<Pid> {

@@ -1,14 +1,14 @@
 //! Guarded nodes whose members are late, down or far behind, on a network that delivers every frame
 //! after one millisecond, unless a member is distant.
 
-use heardof::core::Described;
-use heardof::core::ir::typed::Typed;
-use heardof::core::value::digest_bytes;
 use heardof::prelude::*;
 use heardof_algorithms::{
     ChandraToueg, Hotstuff, PbftNormal, PhaseKing, ShortLastVoting, Tendermint, hotstuff,
     pbft_normal, phase_king, tendermint,
 };
+use heardof_core::Described;
+use heardof_core::ir::typed::Typed;
+use heardof_core::value::digest_bytes;
 use heardof_node::limits::{MAX_ROUNDS_AHEAD, ROUNDS_PER_EVENT, UNJOINED_INSTANCES};
 use heardof_node::wire::{self, Header, Section, SectionKind};
 use heardof_node::{Attempt, Config, Keys, LongLived, NoApp, Node, Offer, Signature, Timing};

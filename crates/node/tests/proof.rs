@@ -12,11 +12,11 @@ mod renamed;
 mod supertrait;
 mod written;
 
-use heardof::core::ir::components::Component;
-use heardof::core::ir::text::parse_functions;
-use heardof::core::ir::{Algorithm, Expr, ExprNode, Speaks, SpecKind, SpecText};
-use heardof::core::{Datum, Described, Phase, Set, Sort, describe};
 use heardof_algorithms::*;
+use heardof_core::ir::components::Component;
+use heardof_core::ir::text::parse_functions;
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Speaks, SpecKind, SpecText};
+use heardof_core::{Datum, Described, Phase, Set, Sort, describe};
 use heardof_node::proof::{Cause, FormatError, Record, Records, check};
 
 fn source<P: Described>() -> Algorithm {

@@ -1,8 +1,8 @@
 //! What one faulty peer can make a guarded node join, encode and report.
 
-use heardof::core::value::digest_bytes;
 use heardof::prelude::*;
 use heardof_algorithms::UniformVoting;
+use heardof_core::value::digest_bytes;
 use heardof_node::limits::{HEARTBEAT_INTERVAL, MAX_LANE_BYTES};
 use heardof_node::wire::{self, Header, Section, SectionKind};
 use heardof_node::{App, Config, InstanceId, Join, Node, Notice};

@@ -1,13 +1,13 @@
 //! Crashes: a process comes back from what it had made durable, and nobody can tell.
 
-use heardof::core::describe::Source;
-use heardof::core::spec::{Spec, Specified};
-use heardof::core::trace::{Header, Trace, replay};
-use heardof::core::value::DecodeError;
 use heardof::prelude::*;
 use heardof_algorithms::last_voting::Leader;
 use heardof_algorithms::two_phase_commit::Manager;
 use heardof_algorithms::{BenOr, LastVoting, OneThirdRule, TwoPhaseCommit, UniformVoting};
+use heardof_core::describe::Source;
+use heardof_core::spec::{Spec, Specified};
+use heardof_core::trace::{Header, Trace, replay};
+use heardof_core::value::DecodeError;
 use heardof_node::limits::MAX_ROUND;
 use heardof_node::storage::{self, Entry, Owner};
 use heardof_node::{

@@ -1,13 +1,13 @@
 //! Which algorithms rotate their first coordinator, and what a rotated instance records.
 
-use heardof::core::ir::typed::Typed;
-use heardof::core::trace::{Header, Trace, replay};
-use heardof::core::{Described, describe};
 use heardof::prelude::*;
 use heardof_algorithms::{
     ChandraToueg, CoordinatedUniformVoting, Hotstuff, LastVoting, OneThirdRule, ShortLastVoting,
     Tendermint, ThreePhaseCommit,
 };
+use heardof_core::ir::typed::Typed;
+use heardof_core::trace::{Header, Trace, replay};
+use heardof_core::{Described, describe};
 use heardof_node::{Config, NoApp, Node, Output, Timing};
 
 const N: usize = 3;

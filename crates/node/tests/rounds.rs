@@ -1,10 +1,10 @@
 //! One node, driven by hand: when it leaves a round, what it refuses, and every limit.
 
-use heardof::core::Datum;
-use heardof::core::process::Faults;
-use heardof::core::trace::{End, Record};
-use heardof::core::value::{digest_bytes, encoded};
 use heardof::prelude::*;
+use heardof_core::Datum;
+use heardof_core::process::Faults;
+use heardof_core::trace::{End, Record};
+use heardof_core::value::{digest_bytes, encoded};
 use heardof_node::limits::*;
 use heardof_node::wire::{self, Header, Section, SectionKind};
 use heardof_node::{Alarm, Config, InstanceId, NoApp, Node, Output, ProposeError, Status, Timing};

@@ -1,11 +1,11 @@
 //! Signatures on the node: wrong ones lose their message, and a restart keeps the right ones.
 
-use heardof::core::describe;
-use heardof::core::value::digest_bytes;
 use heardof::prelude::*;
 use heardof::signatures::{Certificate, Signed, SigningKey};
 use heardof_algorithms::Hotstuff;
 use heardof_algorithms::hotstuff::Faulty;
+use heardof_core::describe;
+use heardof_core::value::digest_bytes;
 use heardof_node::storage::Entry;
 use heardof_node::{
     Config, Evidence, EvidenceError, Keys, LongLived, NoApp, Node, Output, Signature, Timing,

@@ -1,10 +1,10 @@
 //! Rounds in which live processes send nothing. For example, only the caller of `abd` speaks in the
 //! second round of a phase.
 
-use heardof::core::describe::{Described, describe};
-use heardof::core::ir::Algorithm;
 use heardof::prelude::*;
 use heardof_algorithms::abd::{Abd, Operation};
+use heardof_core::describe::{Described, describe};
+use heardof_core::ir::Algorithm;
 use heardof_node::limits::LONGEST_REST;
 use heardof_node::{Attempt, Config, LongLived, NoApp, Node};
 

@@ -4,8 +4,8 @@
 //! Example: p0 sends to p1 in round 4, and nothing in round 5. If its notice of round 5 arrives
 //! first, p1 still waits for the message.
 
-use heardof::core::describe::{Described, describe};
 use heardof::prelude::*;
+use heardof_core::describe::{Described, describe};
 use heardof_node::{Attempt, Config, LongLived, NoApp, Node, Timing};
 use heardof_test_support::by_tier;
 use proptest::prelude::*;

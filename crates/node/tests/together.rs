@@ -1,9 +1,9 @@
 //! A cluster moves to a new version of its algorithm while it runs, and what one algorithm comes to
 //! is the input of the next.
 
-use heardof::core::{Pid, Process};
 use heardof_algorithms::last_voting::Leader;
 use heardof_algorithms::{LastVoting, OneThirdRule};
+use heardof_core::{Pid, Process};
 use heardof_node::{App, Config, Engine, Hosted, InstanceId, Join, Node, Timing, Together};
 
 const MS: u64 = 1_000_000;

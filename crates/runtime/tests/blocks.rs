@@ -1,9 +1,9 @@
 //! Blocks: the application rejects some, and a long one is stored once.
 
 use crate::support::{Site, all, assert_says};
-use heardof::core::describe::Described;
 use heardof::prelude::Value;
 use heardof_algorithms::{Hotstuff, Tendermint};
+use heardof_core::describe::Described;
 use heardof_net::make_certificates;
 use heardof_runtime::{Error, Instances, Payload, Runtime, TransportKind, Validity};
 use std::sync::Arc;

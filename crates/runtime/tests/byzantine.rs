@@ -1,10 +1,10 @@
 //! Algorithms with signatures, over TLS, beside a member that equivocates and forges.
 
 use crate::support::{Site, all, assert_says};
-use heardof::core::describe::{Described, describe};
-use heardof::core::value::digest_bytes;
 use heardof::prelude::*;
 use heardof_algorithms::{Hotstuff, Tendermint};
+use heardof_core::describe::{Described, describe};
+use heardof_core::value::digest_bytes;
 use heardof_net::{FaultyOptions, Options, make_certificates, run_faulty};
 use heardof_node::faulty::{Behaviour, Lie};
 use heardof_runtime::TransportKind;

@@ -1,10 +1,10 @@
 //! Decisions on the disk: restarts, catching up, releases and certificates.
 
 use crate::support::{Site, all, assert_says};
-use heardof::core::describe::describe;
-use heardof::core::value::digest_bytes;
 use heardof::prelude::Pid;
 use heardof_algorithms::{OneThirdRule, PbftNormal, Tendermint};
+use heardof_core::describe::describe;
+use heardof_core::value::digest_bytes;
 use heardof_net::{Extensions, ServeOptions, Service, make_certificates, serve};
 use heardof_node::{App, Join, Node};
 use heardof_runtime::{

@@ -11,10 +11,10 @@ mod example;
 
 use crate::support::Site;
 use example::{Block, Member, audit};
-use heardof::core::describe::describe;
-use heardof::core::value::digest_bytes;
 use heardof::prelude::Pid;
 use heardof_algorithms::Tendermint;
+use heardof_core::describe::describe;
+use heardof_core::value::digest_bytes;
 use heardof_net::{FaultyOptions, Options, make_certificates, run_faulty};
 use heardof_node::faulty::{Behaviour, Lie};
 use heardof_runtime::{Cluster, Payload, TransportKind};

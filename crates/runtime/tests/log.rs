@@ -1,10 +1,10 @@
 //! The catalogue's Raft as a log of serde commands.
 
 use crate::support::{Site, all, assert_says};
-use heardof::core::describe::describe;
-use heardof::core::trace::{Trace, replay};
-use heardof::core::value::encoded;
 use heardof_algorithms::Raft;
+use heardof_core::describe::describe;
+use heardof_core::trace::{Trace, replay};
+use heardof_core::value::encoded;
 use heardof_runtime::{Batch, Error, Runtime, TransportKind};
 use std::time::Duration;
 

@@ -72,7 +72,7 @@ fn a_cluster_signs_once_all_have_keys_and_then_needs_these() {
     // A signed batch has the format 2.
     std::fs::rename(&hidden, &signers).unwrap();
     let members = start(&site);
-    let is_signed = |batch: &Batch<String>| heardof::core::value::encoded(batch)[4] == 2;
+    let is_signed = |batch: &Batch<String>| heardof_core::value::encoded(batch)[4] == 2;
     members[0].wait_for(move |p| p.log.iter().any(is_signed).then_some(())).wait().unwrap();
     assert_eq!(members[2].submit("signed".into()).wait(), Ok(1));
     assert_eq!(commands(&members[0], 2), ["unsigned", "signed"]);

@@ -8,12 +8,12 @@ use crate::run::rules;
 use crate::step::{Setting, Stepper};
 use crate::text::Facts;
 use crate::walk::Random;
-use heardof::cli::PROBLEMS;
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Datum, Pid};
 use std::collections::BTreeSet;
 use std::path::Path;
 
+const PROBLEMS: &str = include_str!("../../../language/src/problems.rs");
 const N: usize = 3;
 const ROWS: usize = 300;
 

@@ -1,9 +1,9 @@
 //! A network of nodes with many interleaved instances each: frames are lost, delayed, reordered and
 //! duplicated; every instance has to be decided alike everywhere, and to replay in lock-step.
 
-use heardof::core::spec::Specified;
-use heardof::core::trace::{Header, Trace, replay};
-use heardof::core::{Datum, Pid};
+use heardof_core::spec::Specified;
+use heardof_core::trace::{Header, Trace, replay};
+use heardof_core::{Datum, Pid};
 use heardof_node::{App, Config, InstanceId, Join, Node, Output, Timing};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};

@@ -1,8 +1,8 @@
 //! A virtual cluster: real nodes, virtual time, one seed. The network loses, delays, reorders and
 //! duplicates; processes are killed.
 
-use heardof::core::trace::{Header, Replay, Trace, replay};
-use heardof::core::{Datum, Pid, spec::Specified};
+use heardof_core::trace::{Header, Replay, Trace, replay};
+use heardof_core::{Datum, Pid, spec::Specified};
 use heardof_node::{Alarm, Config, Counters, NoApp, Node, Output, Status, Timing};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

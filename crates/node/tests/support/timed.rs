@@ -1,9 +1,9 @@
 //! A replicated log on links and disks of given speeds, in virtual time. For example, with a delay
 //! of 100 ms on all links, `load(&[0], SECOND)` measures the writes of a client at p0.
 
-use heardof::core::describe::describe;
 use heardof::prelude::*;
 use heardof_algorithms::StableLog;
+use heardof_core::describe::describe;
 use heardof_node::storage::Entry;
 use heardof_node::wire::{self, SectionKind};
 use heardof_node::{Attempt, Config, LongLived, NoApp, Node, Output};

@@ -1,6 +1,6 @@
 //! A cluster on loopback, with a directory for each process.
 
-use heardof::core::describe::Described;
+use heardof_core::describe::Described;
 use heardof_net::{ReservedAddresses, reserve_addresses};
 use heardof_runtime::{Builder, Cluster, Error, Pending, Runtime, TransportKind};
 use std::path::PathBuf;
