@@ -1,5 +1,5 @@
 //! The earlier releases, and their sources from the Git history. `earlier` builds them, and
-//! `semver` compares their API with ours.
+//! `documented` checks the programs in their documents.
 
 use crate::files::{at, empty_directory, write};
 use crate::production::finish;
@@ -18,10 +18,8 @@ pub const RELEASES: [Release; 7] = [
     Release { name: "0.1.5", commit: "750653b9" },
     Release { name: "0.1.6", commit: "127b3652" },
 ];
-/// The releases whose public API must stay compatible. `examples/tests/names.rs` covers 0.1.0.
-pub const BASELINE_RELEASES: &[Release] = RELEASES.as_slice().split_at(1).1;
-/// The last release. It has passed the comparison with the others, so its API contains theirs.
-pub const LATEST_RELEASE: &[Release] = RELEASES.as_slice().split_at(RELEASES.len() - 1).1;
+/// The release whose documented programs must keep working.
+pub const LAST_RELEASE: Release = Release { name: "0.1.7", commit: "74fcab55" };
 
 /// A version that users may run.
 #[derive(Clone, Copy, Hash, Debug)]

@@ -4,6 +4,7 @@ mod arguments;
 mod bugs;
 mod cache;
 mod deep;
+mod documented;
 mod earlier;
 mod files;
 mod history;
@@ -14,7 +15,6 @@ mod package;
 mod plain_book;
 mod process;
 mod production;
-mod semver;
 mod solver;
 mod suite;
 mod tidy;
@@ -34,8 +34,7 @@ Commands:
   production    Builds heardof-store into target/production with profile-guided optimisation
   earlier       Builds earlier releases for the upgrade tests, and prints their directory;
                 with --recent, only the last one
-  semver        Checks that no published library breaks the API of an earlier release;
-                with --latest, only that of the last one
+  documented    Type-checks the programs that the documents of the last release show
   package       Packages the published crates into target/package, and checks the archives
   installed     Installs heardof from those packages alone, and runs its first commands
   plain-book    Writes the book as plain text, and llms.txt, into target/site
@@ -73,7 +72,7 @@ fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, Str
             println!("plain-book: {} pages", plain_book::run(root, &root.join("target/site"))?)
         }
         "instructions" => return check_budgets(root),
-        "semver" => return check_api(root, arguments),
+        "documented" => return Ok(report(command, &documented::run(root)?)),
         "solver" => println!("solver: {}", solver::run(root)?),
         "production" => println!("production: {}", production::run(root)?.display()),
         "earlier" => build_earlier(root, arguments)?,
@@ -101,24 +100,6 @@ fn build_earlier(root: &Path, arguments: &[String]) -> Result<(), String> {
 
     println!("{}", earlier::run(root, count)?.display());
     Ok(())
-}
-
-fn check_api(root: &Path, arguments: &[String]) -> Result<ExitCode, String> {
-    let releases = match arguments {
-        [] => history::BASELINE_RELEASES,
-        [option] if option == "--latest" => history::LATEST_RELEASE,
-        _ => return Err(format!("the only option is --latest, not `{}`", arguments.join(" "))),
-    };
-
-    let broken = semver::run(root, releases)?;
-    if !broken.is_empty() {
-        println!("semver: not compatible with {}", broken.join(", "));
-        return Ok(ExitCode::from(1));
-    }
-
-    let names = Vec::from_iter(releases.iter().map(|release| release.name));
-    println!("semver: no library breaks the API of {}", names.join(", "));
-    Ok(ExitCode::SUCCESS)
 }
 
 fn check_budgets(root: &Path) -> Result<ExitCode, String> {

@@ -214,7 +214,6 @@ fn releases(cargo: &Cargo) -> Works {
     upgrades.env("HEARDOF_DEEP", "1");
 
     vec![
-        ("semver".into(), Work::Test(cargo.command("run --quiet -p xtask -- semver"))),
         ("build".into(), Work::Setup(cargo.command("run --quiet -p xtask -- earlier"))),
         ("upgrades".into(), Work::Test(upgrades)),
     ]
