@@ -172,7 +172,7 @@ impl Check<'_> {
             Err("it does not start from inputs".to_string())
         } else {
             let subject = self.source.subject(self.model);
-            import::counterexample_extended(self.model, &subject, run, self.max_late)
+            import::counterexample(self.model, &subject, run, self.max_late)
                 .map_err(String::from)
         };
         match imported {

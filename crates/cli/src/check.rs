@@ -443,7 +443,7 @@ fn draw(
         };
         let undrawn =
             |why| Failure::usage(format!("{}: the counterexample cannot be drawn: {why}", a.name));
-        let (run, disturbances) = tell::violation_extended(machine, v).map_err(undrawn)?;
+        let run = tell::violation(machine, v).map_err(undrawn)?;
         let reason = Reason::of_violation(machine, v);
         let story = Story {
             of: format!("{}, n = {}{parameters}", a.name, v.run.n),
@@ -453,7 +453,7 @@ fn draw(
             reproduce: reproduce(v),
             run,
         };
-        page.model_story(story, &disturbances, &outboxes(machine, &v.run));
+        page.model_story(story, &outboxes(machine, &v.run));
     }
     if violations.is_empty() {
         page.verdict(&a.name, summary, verdict == Verdict::Holds, figures);

@@ -142,7 +142,7 @@ impl Job<'_> {
     /// The run of a scenario. If a part of it cannot be tested, the verdict is undecided.
     fn open(self, path: &Path, report: &mut Report<'_>) -> Result<Run, Failure> {
         let run = scenario::open(self.model, path, &scenario::read(path)?)?;
-        if run.extended().setup.origin.is_some() {
+        if run.scenario().setup.origin.is_some() {
             return Err(at(path, "expected no `start`, because a test begins with `init`"));
         }
 
@@ -164,7 +164,7 @@ impl Job<'_> {
         fs::create_dir_all(directory).map_err(|error| at(directory, error))?;
 
         for (index, run) in runs.iter().enumerate() {
-            let scenario = text::print_extended(run.extended(), self.model.algorithm());
+            let scenario = text::print(run.scenario(), self.model.algorithm());
             for (path, text) in files(index).iter().zip([itf::trace(self.model, run), scenario]) {
                 fs::write(path, text).map_err(|error| at(path, error))?;
             }
@@ -254,7 +254,7 @@ impl Job<'_> {
     fn save(self, failed: &Failed) -> Result<PathBuf, Failure> {
         let default = || PathBuf::from(format!("{}-failure.scenario", self.entry.name));
         let path = self.args.save.clone().unwrap_or_else(default);
-        let text = text::print_extended(failed.run.extended(), self.model.algorithm());
+        let text = text::print(failed.run.scenario(), self.model.algorithm());
         fs::write(&path, text).map_err(|error| at(&path, error))?;
         Ok(path)
     }

@@ -67,12 +67,12 @@ pub(crate) fn save(
 ) -> Result<(), Failure> {
     let model = &scenario::model(registry, entry)?;
     let subject = subject(entry, entry.argument());
-    let run = import::counterexample_extended(model, &subject, &found.run, None);
+    let run = import::counterexample(model, &subject, &found.run, None);
     let mut run = run.map_err(|why| Failure::usage(format!("--save: {why}")))?;
     if found.kind == "liveness" {
         run.expect_liveness(model, found);
     }
-    write(path, text::print_extended(&run.as_test_extended(model), model.algorithm()))
+    write(path, text::print(&run.as_test(model), model.algorithm()))
 }
 
 pub(crate) fn write(path: &Path, text: String) -> Result<(), Failure> {
@@ -98,10 +98,7 @@ fn export(
                  regression test",
             ));
         }
-        files.push((
-            path.clone(),
-            text::print_extended(&run.as_test_extended(model), model.algorithm()),
-        ));
+        files.push((path.clone(), text::print(&run.as_test(model), model.algorithm())));
     }
     if let Some(path) = &exports.itf {
         run.frames().first().ok_or_else(|| Failure::usage("--itf: the run has no first state"))?;

@@ -10,7 +10,7 @@ use heardof_check::scope::counted;
 use heardof_core::{Described, Native};
 use heardof_explorer::page::Page;
 use heardof_explorer::page::story::Story;
-use heardof_explorer::scenario::drawn::{drawn_extended, outboxes_of};
+use heardof_explorer::scenario::drawn::{drawn, outboxes_of};
 use heardof_explorer::scenario::findings::Kind;
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::{Placed, Report, Run};
@@ -83,9 +83,9 @@ pub fn read(path: &Path) -> Result<String, Failure> {
 
 /// The run of the file at `path`, which has this text.
 pub fn open(model: &Model<'_>, path: &Path, text: &str) -> Result<Run, Failure> {
-    Ok(Run::new_extended(
+    Ok(Run::new(
         model,
-        text::parse_extended(text, model.algorithm()).map_err(|error| malformed(path, &error))?,
+        text::parse(text, model.algorithm()).map_err(|error| malformed(path, &error))?,
     ))
 }
 
@@ -162,8 +162,7 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
             print!("{}", described(&model, &run, &report, &name));
         }
         if args.pictures.any() {
-            let (picture, disturbances) =
-                drawn_extended(&model, &run, &report, 0..run.frames().len());
+            let picture = drawn(&model, &run, &report, 0..run.frames().len());
             let story = Story {
                 of: format!("{}, {name}", entry.name),
                 verdict: summary(&model, &run, &report),
@@ -184,7 +183,7 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
                 run: picture,
             };
             let outboxes = outboxes_of(&model, &run, 0..run.frames().len());
-            page.model_story(story, &disturbances, &outboxes);
+            page.model_story(story, &outboxes);
         }
     }
     args.pictures.write(&page, args.json)?;
@@ -218,7 +217,7 @@ fn summary(model: &Model<'_>, run: &Run, report: &Report) -> String {
     let (rounds, name, n) = (
         counted(run.frames().len().saturating_sub(1), "round"),
         &model.algorithm().name,
-        run.extended().setup.n,
+        run.scenario().setup.n,
     );
     format!(
         "{word}: {rounds} of {name} with n = {n}, {}, {}",
@@ -243,7 +242,7 @@ pub fn described(model: &Model<'_>, run: &Run, report: &Report, name: &str) -> S
 }
 
 fn to_json(model: &Model<'_>, run: &Run, report: &Report, file: &str) -> Value {
-    let first = run.extended().setup.first_round();
+    let first = run.scenario().setup.first_round();
     let findings = report.findings.iter().map(|(frame, finding)| {
         let after = frame.map(|frame| first + frame);
         json!({ "kind": labels(finding.kind).1, "after_rounds": after, "function": finding.function, "text": finding.text })

@@ -263,7 +263,7 @@ impl Case {
 
     /// The tests of all processes of `run`.
     pub(crate) fn all(model: &Model<'_>, run: &Run) -> Result<Vec<Case>, Stuck> {
-        let processes = Pid::all(run.extended().setup.n);
+        let processes = Pid::all(run.scenario().setup.n);
         processes.filter_map(|p| Case::of(model, run, p).transpose()).collect()
     }
 }

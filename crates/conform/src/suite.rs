@@ -113,11 +113,11 @@ impl Suite {
         // Later runs were needed for rarer goals, and cover many common ones on their way.
         let mut goals = Goals::new(model, &typed, mutants, &sizes);
         let mut found = selection.runs;
-        let typical = found.first().ok_or(Error::NoRun)?.0.extended().setup.n;
-        found.sort_by_key(|(run, _)| run.extended().setup.n == typical);
+        let typical = found.first().ok_or(Error::NoRun)?.0.scenario().setup.n;
+        found.sort_by_key(|(run, _)| run.scenario().setup.n == typical);
         let needed = found.into_iter().rev().filter(|(_, cases)| goals.cover(cases, &|_| true));
         let mut runs = Vec::from_iter(needed.map(|(run, _)| run));
-        runs.sort_by_key(|run| (run.frames().len(), run.extended().setup.n));
+        runs.sort_by_key(|run| (run.frames().len(), run.scenario().setup.n));
 
         // A test has one process, so it has no history of clients. A limit may spare a role.
         let mut declared = Element::declared(&*machine.typed_program()?, &sizes);
@@ -179,16 +179,16 @@ fn imported(
     max_late: Option<u8>,
     found: &Counterexample,
 ) -> Option<Run> {
-    let mut run = import::counterexample_extended(model, subject, found, max_late).ok()?;
+    let mut run = import::counterexample(model, subject, found, max_late).ok()?;
 
     // The import drops a coin that the model does not read, but a mistake may read it.
-    let mut scenario = run.extended().clone();
+    let mut scenario = run.scenario().clone();
     for round in found.rounds.iter().filter(|round| model.reads_coin(round.number)) {
         for p in Pid::all(found.n).filter(|p| round.coins[p.index()] == Some(true)) {
             scenario.decide(round.number, p, true, &round.ties[p.index()]);
         }
     }
-    run.replace_extended(model, scenario);
+    run.replace(model, scenario);
     run.frames().iter().all(|frame| !frame.is_outside() && !frame.is_stuck()).then_some(run)
 }
 

@@ -278,12 +278,12 @@ impl Trial<'_> {
     /// program does not report may have changed an earlier mailbox.
     fn diverted(&self, model: &Model<'_>, index: usize) -> Option<(Run, Case)> {
         let p = self.case.script.setup.id;
-        let mut scenario = self.run.extended().clone();
+        let mut scenario = self.run.scenario().clone();
         for (round, (coin, choices)) in self.oracle.explanation().iter().enumerate() {
             scenario.decide(round, p, *coin, choices);
         }
         let mut run = self.run.clone();
-        run.replace_extended(model, scenario);
+        run.replace(model, scenario);
         let case = Case::of(model, &run, p).ok()??;
 
         let mut calls = self.case.expected.iter().zip(case.expected.get(..=index)?);

@@ -19,9 +19,8 @@ mod svg;
 pub mod tell;
 mod terse;
 
-pub use diagram::playable;
 use sequence::Sequence;
-use story::{Disturbances, Run, Story};
+use story::{Run, Story};
 use svg::{DECISIONS, Drawing, PALETTE};
 pub use svg::{STYLE as PICTURE_STYLE, cut, escaped, grouped};
 pub use terse::{added, terse};
@@ -50,21 +49,16 @@ impl Page {
 
     /// Adds a run with what is said of it.
     pub fn story(&mut self, story: Story) {
-        self.story_extended(story, &Disturbances::default());
-    }
-
-    /// The same for a run that may have late messages and restarts.
-    pub fn story_extended(&mut self, story: Story, disturbances: &Disturbances) {
-        self.add_story(story, disturbances, None);
+        self.add_story(story, None);
     }
 
     /// The same for a run of the model. It begins with a sequence diagram, which leaves out the
     /// changes of `outboxes`.
-    pub fn model_story(&mut self, story: Story, disturbances: &Disturbances, outboxes: &[&str]) {
-        self.add_story(story, disturbances, Some(outboxes));
+    pub fn model_story(&mut self, story: Story, outboxes: &[&str]) {
+        self.add_story(story, Some(outboxes));
     }
 
-    fn add_story(&mut self, story: Story, disturbances: &Disturbances, outboxes: Option<&[&str]>) {
+    fn add_story(&mut self, story: Story, outboxes: Option<&[&str]>) {
         let Story { of, verdict, holds, remarks, reproduce, run } = story;
         let (number, rounds) = (self.stories.len(), run.rounds.len());
         let run = run.shortened(MOST_ROUNDS);
@@ -80,7 +74,7 @@ impl Page {
         ));
         remarks.iter().for_each(|remark| self.add(&format!("<p>{}</p>\n", prose(remark))));
         if let Some(outboxes) = outboxes.filter(|_| !run.processes.is_empty()) {
-            self.add(&Sequence { run: &run, disturbances, outboxes, first: None }.html());
+            self.add(&Sequence { run: &run, outboxes, first: None }.html());
             self.add("<h3>Heard-of sets</h3>\n");
         }
         if !run.processes.is_empty() {
@@ -89,19 +83,17 @@ impl Page {
                 run.processes.len()
             );
             self.add("<figure>\n");
-            diagram::draw(&run, disturbances).iter().for_each(|row| self.add(&row.inline(&title)));
-            let caption = legend_extended(&run, disturbances)
-                + &decisions_legend(&run)
-                + &squares_legend(&run);
+            diagram::draw(&run).iter().for_each(|row| self.add(&row.inline(&title)));
+            let caption = legend(&run) + &decisions_legend(&run) + &squares_legend(&run);
             self.add(&format!("<figcaption>{caption}</figcaption>\n</figure>\n"));
-            self.pictures.push((title, diagram::drawn(&run, disturbances)));
+            self.pictures.push((title, diagram::drawn(&run)));
         }
         self.add(&format!(
             "<p class=reproduce><span>reproduce</span> <code>{}</code></p>\n",
             escaped(&reproduce)
         ));
         if !run.processes.is_empty() {
-            self.add(&states::table(&run, disturbances));
+            self.add(&states::table(&run));
         }
         self.add("</section>\n");
     }
@@ -177,13 +169,7 @@ pub fn prose(text: &str) -> String {
 }
 
 /// What the signs of a diagram mean, of those that are there.
-pub fn legend(run: &Run) -> String {
-    legend_extended(run, &Disturbances::default())
-}
-
-/// The same for a run that may have late messages.
-fn legend_extended(run: &Run, disturbances: &Disturbances) -> String {
-    let is_shown = |number: usize| run.rounds.iter().any(|round| round.number == number);
+fn legend(run: &Run) -> String {
     let steps = || run.rounds.iter().flat_map(|round| &round.steps);
     let mut out = String::new();
     let line = |class: &str| format!("<path class={class} d=\"M2 7H34\"/>");
@@ -201,7 +187,7 @@ fn legend_extended(run: &Run, disturbances: &Disturbances) -> String {
             "heard, but altered or forged",
         ),
         (
-            disturbances.late.keys().any(|(round, ..)| is_shown(*round)),
+            steps().any(|s| s.heard.iter().any(|m| m.late.is_some())),
             head("late"),
             "heard, but sent in an earlier phase",
         ),

@@ -21,7 +21,6 @@
 pub mod adversary;
 pub(crate) mod clients;
 pub mod drawn;
-pub mod extended;
 pub mod findings;
 pub mod import;
 pub mod itf;
@@ -58,16 +57,18 @@ impl From<ConversionError> for String {
 /// The most bytes of a scenario.
 pub const MAX_BYTES: usize = 2 << 20;
 
-/// A run as the adversary chooses it. Late messages and restarts need an
-/// [`ExtendedScenario`](extended::ExtendedScenario).
+/// A run as the adversary chooses it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Scenario {
     pub subject: Subject,
     pub setup: Setup,
+    pub(crate) late: LateSetup,
     /// The functions that have to exist, and to hold wherever they apply.
     pub always: Vec<String>,
     /// From the first round of the run on.
     pub rounds: Vec<Choices>,
+    /// The number of the round from which the run repeats for ever.
+    pub(crate) loop_from: Option<usize>,
 }
 
 /// The algorithm that a scenario was written for.
@@ -93,6 +94,26 @@ pub struct Setup {
     pub expected: Vec<Expectation>,
 }
 
+/// What is chosen about late messages before the first round.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct LateSetup {
+    /// The most late messages in the run. `None`: as the algorithm declares, none or any number.
+    pub(crate) bound: Option<u8>,
+    /// The messages that can arrive late, besides those in the `#[sent]` fields of the states. It
+    /// is empty unless the run has an origin.
+    pub(crate) sent: BTreeSet<Sent>,
+}
+
+/// A message from before the start of a run.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct Sent {
+    /// The index of its round in the phase.
+    pub(crate) place: usize,
+    pub(crate) from: Pid,
+    pub(crate) to: Pid,
+    pub(crate) message: String,
+}
+
 /// The state in which a counterexample to induction starts. No run needs to reach it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Origin {
@@ -112,6 +133,8 @@ pub struct Choices {
     pub transitions: BTreeMap<Pid, Transition>,
     /// By sender and receiver.
     pub links: BTreeMap<(Pid, Pid), Link>,
+    /// The processes that execute `restart` after their `update`.
+    pub restarts: BTreeSet<Pid>,
     /// The processes whose coin is true.
     pub coins: BTreeSet<Pid>,
     pub requests: BTreeMap<Pid, String>,
@@ -130,7 +153,7 @@ pub enum Transition {
     Recover,
 }
 
-/// What happens between a sender and a receiver instead of a delivery.
+/// What happens between a sender and a receiver instead of a timely delivery.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Link {
     /// A message is sent, and the receiver does not hear its sender.
@@ -139,6 +162,17 @@ pub enum Link {
     Cut,
     /// The receiver gets this message instead.
     Forged(String),
+    /// A message of the same round of an earlier phase arrives in place of the current one.
+    Late(Earlier),
+}
+
+/// How a scenario names a late message.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Earlier {
+    /// By the phase in which it was sent.
+    Phase(usize),
+    /// By its text. A message from before the start of the run has no phase.
+    Message(String),
 }
 
 /// What has to be true at one point of a run.
@@ -152,10 +186,25 @@ pub enum Expectation {
     Field { process: Pid, field: String, value: String },
 }
 
+impl Scenario {
+    /// Sets the coin of `p` in the round with this index, and how it resolves its ties and choices.
+    pub fn decide(&mut self, index: usize, p: Pid, coin: bool, script: &[usize]) {
+        let choices = &mut self.rounds[index];
+        choices.coins.remove(&p);
+        choices.coins.extend(coin.then_some(p));
+        choices.pick(p, script);
+    }
+}
+
 impl Link {
     /// Whether the receiver does not hear the sender.
     pub(crate) fn is_loss(&self) -> bool {
         matches!(self, Link::Lost | Link::Cut)
+    }
+
+    /// The late message that arrives, if one does.
+    pub(crate) fn earlier(&self) -> Option<&Earlier> {
+        if let Link::Late(earlier) = self { Some(earlier) } else { None }
     }
 }
 
@@ -175,6 +224,11 @@ impl Choices {
     /// Whether there are other processes, and all links to them are cut.
     pub fn isolates(&self, p: Pid, n: usize) -> bool {
         n > 1 && Choices::links_of(p, n).all(|link| self.links.get(&link) == Some(&Link::Cut))
+    }
+
+    /// The late messages, by sender and receiver.
+    pub(crate) fn late(&self) -> impl Iterator<Item = ((Pid, Pid), &Earlier)> {
+        self.links.iter().filter_map(|(ends, link)| Some((*ends, link.earlier()?)))
     }
 
     /// Sets the script of `p`.

@@ -110,7 +110,7 @@ fn start(model: &Model<'_>, Failed { run, process, .. }: &Failed) -> String {
     let given =
         [("parameters", parameters, &algorithm.parameters), ("input", input, &algorithm.input)];
 
-    let mut text = format!("n = {}", run.extended().setup.n);
+    let mut text = format!("n = {}", run.scenario().setup.n);
     for (name, value, sort) in given.into_iter().filter(|(_, value, _)| **value != Datum::Unit) {
         text += &format!(", {name} {}", to_json(value, sort));
     }

@@ -42,7 +42,7 @@ pub struct Tested {
 impl Tested {
     pub fn add(&mut self, run: &Run) {
         self.runs += 1;
-        self.processes = self.processes.max(run.extended().setup.n);
+        self.processes = self.processes.max(run.scenario().setup.n);
         self.rounds = self.rounds.max(run.frames().len() - 1);
     }
 }
@@ -87,7 +87,7 @@ impl<'a> Report<'a> {
         self.list("the runs include", &included);
         self.doubts.extend(suite.missing.iter().map(|element| format!("no test has {element}")));
         for Extent { n, .. } in suite.extents.iter().filter(|_| self.args.n.is_some()) {
-            if suite.runs.iter().all(|run| run.extended().setup.n != *n) {
+            if suite.runs.iter().all(|run| run.scenario().setup.n != *n) {
                 self.doubts.push(format!("no test has n = {n}"));
             }
         }

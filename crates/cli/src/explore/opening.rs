@@ -204,7 +204,7 @@ impl Opening<'_> {
         let scheduled = scheduled_machine(self.machine).ok().flatten();
         let explored = scheduled.as_ref().map_or(self.machine, |scheduled| scheduled);
         let found = &without_needless_faults(explored, found, &|| !deadline.has_passed());
-        let mut run = import::counterexample_extended(model, self.subject, &found.run, args.late)
+        let mut run = import::counterexample(model, self.subject, &found.run, args.late)
             .map_err(Failure::usage)?;
         if found.kind == "liveness" {
             run.expect_liveness(model, found);
@@ -264,9 +264,9 @@ impl Opening<'_> {
             let prove::Verdict::Refuted(refutation) = &proof.verdict else { continue };
             let (name, is_initial) = (&condition.name, condition.kind == ConditionKind::Initial);
             let found = witness(&problem, self.machine, condition, refutation);
-            match found.and_then(|found| {
-                Ok(import::witness_extended(model, self.subject, &found, is_initial)?)
-            }) {
+            match found
+                .and_then(|found| Ok(import::witness(model, self.subject, &found, is_initial)?))
+            {
                 Ok(run) => {
                     return Ok(self.counterexample(
                         run,

@@ -6,13 +6,12 @@
 
 use super::action::{RoundEdit, SetupEdit};
 use super::crash;
-use crate::scenario::extended::{Earlier, ExtendedChoices, ExtendedLink, ExtendedScenario};
 use crate::scenario::findings::Kind;
 use crate::scenario::model::{Model, value};
 use crate::scenario::run::Run;
 use crate::scenario::start::suggested;
 use crate::scenario::step::{Frame, Round};
-use crate::scenario::{Choices, Link, MAX_PROCESSES, MAX_ROUNDS};
+use crate::scenario::{Choices, Earlier, Link, MAX_PROCESSES, MAX_ROUNDS, Scenario};
 use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::{Pid, Sort};
 use std::collections::BTreeSet;
@@ -47,11 +46,11 @@ fn toggle(set: &mut BTreeSet<Pid>, p: Pid) {
 
 /// Cuts these links, or restores them if all are cut. A faulty process is heard only where a
 /// message is forged, so its links stay.
-fn toggle_all(choices: &mut ExtendedChoices, links: &[(Pid, Pid)]) {
-    if links.iter().all(|link| choices.base.links.get(link).is_some_and(Link::is_loss)) {
-        choices.base.links.retain(|link, _| !links.contains(link));
+fn toggle_all(choices: &mut Choices, links: &[(Pid, Pid)]) {
+    if links.iter().all(|link| choices.links.get(link).is_some_and(Link::is_loss)) {
+        choices.links.retain(|link, _| !links.contains(link));
     } else {
-        links.iter().for_each(|link| _ = choices.set_link(*link, ExtendedLink::CUT));
+        links.iter().for_each(|link| _ = choices.links.insert(*link, Link::Cut));
     }
 }
 
@@ -60,7 +59,7 @@ pub fn round(model: &Model<'_>, run: &mut Run, at: usize, edit: &RoundEdit) -> R
     let Some(old @ Frame { round: Some(taken), .. }) = run.frames().get(at) else {
         return Err("there is no round at the start".into());
     };
-    let choices = edited(model, taken, run.extended().rounds[at - 1].clone(), edit)?;
+    let choices = edited(model, taken, run.scenario().rounds[at - 1].clone(), edit)?;
     // Other edits may well make an expectation or an earlier choice inapplicable. The page then
     // shows that.
     if let RoundEdit::Forge { .. }
@@ -70,9 +69,9 @@ pub fn round(model: &Model<'_>, run: &mut Run, at: usize, edit: &RoundEdit) -> R
     | RoundEdit::Pick { .. } = edit
     {
         let mut attempted = choices.clone();
-        attempted.base.expected.clear();
+        attempted.expected.clear();
 
-        let findings = run.attempt_extended(model, at - 1, &attempted).map(|frame| frame.findings);
+        let findings = run.attempt(model, at - 1, &attempted).map(|frame| frame.findings);
         let refusal = findings
             .into_iter()
             .flatten()
@@ -86,11 +85,11 @@ pub fn round(model: &Model<'_>, run: &mut Run, at: usize, edit: &RoundEdit) -> R
 fn edited(
     model: &Model<'_>,
     taken: &Round,
-    mut choices: ExtendedChoices,
+    mut choices: Choices,
     edit: &RoundEdit,
-) -> Result<ExtendedChoices, String> {
+) -> Result<Choices, String> {
     let n = taken.mailboxes.len();
-    let before = choices.links();
+    let before = choices.links.clone();
     match edit {
         RoundEdit::Toggle { from, to } => {
             let (from, to) = (process(*from, n)?, process(*to, n)?);
@@ -100,8 +99,8 @@ fn edited(
                      crash it in the next round"
                 ));
             }
-            if choices.restore_link((from, to)).is_none() {
-                choices.base.links.insert(
+            if choices.links.remove(&(from, to)).is_none() {
+                choices.links.insert(
                     (from, to),
                     if taken.sent(from, to).is_some() { Link::Lost } else { Link::Cut },
                 );
@@ -117,59 +116,58 @@ fn edited(
                 &Choices::links_of(p, n).filter(|(from, _)| *from == p).collect::<Vec<_>>(),
             );
         }
-        RoundEdit::Coin { p } => toggle(&mut choices.base.coins, process(*p, n)?),
+        RoundEdit::Coin { p } => toggle(&mut choices.coins, process(*p, n)?),
         RoundEdit::Request { p, value } if value.trim().is_empty() => {
-            _ = choices.base.requests.remove(&process(*p, n)?)
+            _ = choices.requests.remove(&process(*p, n)?)
         }
         RoundEdit::Request { p, value } => {
             _ = choices
-                .base
                 .requests
                 .insert(process(*p, n)?, written(value, &model.algorithm().request, n)?)
         }
         RoundEdit::Forge { from, to, value } => {
             let (link, sort) =
                 ((process(*from, n)?, process(*to, n)?), &model.round(taken.sets.round).message);
-            choices.restore_link(link);
+            choices.links.remove(&link);
             if !value.trim().is_empty() {
-                choices.base.links.insert(link, Link::Forged(written(value, sort, n)?));
+                choices.links.insert(link, Link::Forged(written(value, sort, n)?));
             }
         }
         RoundEdit::Late { from, to, value } => {
             let link = (process(*from, n)?, process(*to, n)?);
             let earlier = earlier(value, &model.round(taken.sets.round).message, n)?;
-            choices.restore_link(link);
-            choices.late.extend(earlier.map(|earlier| (link, earlier)));
+            choices.links.remove(&link);
+            choices.links.extend(earlier.map(|earlier| (link, Link::Late(earlier))));
         }
         RoundEdit::Restart { p } => {
             let p = process(*p, n)?;
             toggle(&mut choices.restarts, p);
             // `restart` may have choices of its own.
-            choices.base.picks.remove(&p);
+            choices.picks.remove(&p);
         }
         RoundEdit::Pick { p, value } => {
             let script: Result<Vec<usize>, _> = value.split_whitespace().map(str::parse).collect();
-            choices.base.pick(process(*p, n)?, &script.map_err(|_| "expected numbers")?);
+            choices.pick(process(*p, n)?, &script.map_err(|_| "expected numbers")?);
         }
-        RoundEdit::Reset => choices = ExtendedChoices::default(),
+        RoundEdit::Reset => choices = Choices::default(),
     }
     // With another mailbox, a process has other ties.
-    let after = choices.links();
+    let after = &choices.links;
     let is_changed =
         |to: &Pid| Pid::all(n).any(|from| before.get(&(from, *to)) != after.get(&(from, *to)));
     let changed: Vec<Pid> = Pid::all(n).filter(is_changed).collect();
-    choices.base.picks.retain(|p, _| !changed.contains(p));
+    choices.picks.retain(|p, _| !changed.contains(p));
     Ok(choices)
 }
 
 /// The choices of the round after the frame `at`, with the losses of the round before it.
-pub fn repeated(scenario: &ExtendedScenario, at: usize) -> ExtendedChoices {
+pub fn repeated(scenario: &Scenario, at: usize) -> Choices {
     let mut next = scenario.rounds.get(at).cloned().unwrap_or_default();
-    next.base.links.retain(|_, link| !link.is_loss());
+    next.links.retain(|_, link| !link.is_loss());
 
-    let links = at.checked_sub(1).into_iter().flat_map(|index| &scenario.rounds[index].base.links);
+    let links = at.checked_sub(1).into_iter().flat_map(|index| &scenario.rounds[index].links);
     for (ends, _) in links.filter(|(_, link)| link.is_loss()) {
-        next.set_link(*ends, ExtendedLink::CUT);
+        next.links.insert(*ends, Link::Cut);
     }
     next
 }
@@ -177,9 +175,9 @@ pub fn repeated(scenario: &ExtendedScenario, at: usize) -> ExtendedChoices {
 /// The scenario after an edit of its setup. Another size starts a new run.
 pub fn setup(
     model: &Model<'_>,
-    mut scenario: ExtendedScenario,
+    mut scenario: Scenario,
     edit: &SetupEdit,
-) -> Result<ExtendedScenario, String> {
+) -> Result<Scenario, String> {
     let (setup, algorithm) = (&mut scenario.setup, model.algorithm());
     match edit {
         SetupEdit::Size { value } => {
@@ -195,7 +193,7 @@ pub fn setup(
                 )
             };
             let setup = suggested(model, Some(n), &[]).ok_or_else(constraint)?;
-            return Ok(ExtendedScenario { subject: scenario.subject, setup, ..Default::default() });
+            return Ok(Scenario { subject: scenario.subject, setup, ..Default::default() });
         }
         SetupEdit::Parameter { name, value } => {
             let known = model.parameters();
@@ -216,15 +214,11 @@ pub fn setup(
             toggle(&mut setup.faulty, p);
             for choices in &mut scenario.rounds {
                 let is_between_others = |(from, to): &(Pid, Pid)| *from != p && *to != p;
-                choices
-                    .base
-                    .links
-                    .retain(|ends, link| is_between_others(ends) || *link == Link::Cut);
-                choices.late.retain(|ends, _| is_between_others(ends));
-                choices.base.transitions.remove(&p);
-                choices.base.coins.remove(&p);
-                choices.base.requests.remove(&p);
-                choices.base.picks.remove(&p);
+                choices.links.retain(|ends, link| is_between_others(ends) || *link == Link::Cut);
+                choices.transitions.remove(&p);
+                choices.coins.remove(&p);
+                choices.requests.remove(&p);
+                choices.picks.remove(&p);
                 choices.restarts.remove(&p);
             }
         }
@@ -232,7 +226,7 @@ pub fn setup(
             scenario.late.bound = None;
             // In the text of the run, a remaining statement would allow its own late message.
             for choices in scenario.rounds.iter_mut().filter(|_| !has_late_messages(algorithm)) {
-                choices.late.clear();
+                choices.links.retain(|_, link| link.earlier().is_none());
             }
         }
         SetupEdit::MaxLate { value } => {

@@ -2,7 +2,7 @@
 //!
 //! Example: `p.x == s[p0].x` has a value for each process, because it uses `p`.
 
-use crate::scenario::extended::ExtendedScenario;
+use crate::scenario::Scenario;
 use crate::scenario::model::Model;
 use crate::scenario::step::Frame;
 use crate::scenario::{MAX_PROCESSES, adversary};
@@ -60,7 +60,7 @@ impl Expression {
     /// Compiles `text` for the runs that begin like `scenario`.
     pub fn compile(
         model: &Model<'_>,
-        scenario: &ExtendedScenario,
+        scenario: &Scenario,
         text: &str,
     ) -> Result<Expression, ExpressionError> {
         if text.chars().nth(MAX_CHARS).is_some() {
@@ -77,7 +77,7 @@ impl Expression {
             Argument::Named(p) => (p.to_string(), "Pid"),
         }));
 
-        let ExtendedScenario { setup, late, .. } = scenario;
+        let Scenario { setup, late, .. } = scenario;
         let mut algorithm = heardof_reader::expression::add(model.algorithm(), text, &variables)
             .map_err(ExpressionError::Unreadable)?;
         // The extension adds its helpers after this one.
@@ -85,7 +85,7 @@ impl Expression {
         if let Some(extended) = adversary::extended(&algorithm, late.bound)? {
             algorithm = extended;
         }
-        if schedule::is_scheduled(model.machine_extended(setup, late.bound).algorithm()) {
+        if schedule::is_scheduled(model.machine(setup, late.bound).algorithm()) {
             algorithm = schedule::scheduled(&algorithm)?;
         }
         let program = Program::new(&algorithm)?;

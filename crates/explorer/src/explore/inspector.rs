@@ -61,7 +61,7 @@ impl Inspector {
 
     /// Compiles the expressions of the focus for `run`.
     pub fn compile(&mut self, model: &Model<'_>, run: &Run) {
-        let scenario = run.extended();
+        let scenario = run.scenario();
         let is_scheduled = schedule::is_scheduled(run.machine(model).algorithm());
         let target = Target { n: scenario.setup.n, max_late: scenario.late.bound, is_scheduled };
         self.compiled

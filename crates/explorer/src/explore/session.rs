@@ -11,11 +11,11 @@ use super::inspector::Inspector;
 use super::search::{Bounds, Found, search, search_setups};
 use super::view::{self, Notice};
 use super::{address, crash, edit};
-use crate::scenario::extended::{ExtendedChoices, ExtendedScenario};
 use crate::scenario::findings::Kind;
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
 use crate::scenario::start::suggested;
+use crate::scenario::{Choices, Scenario};
 use crate::scenario::{MAX_BYTES, MAX_ROUNDS, Subject, import, itf, text};
 use crate::{Verdict, report};
 use heardof_check::Values;
@@ -60,15 +60,13 @@ impl Current {
     /// Encodes the run, of which the first `unchanged` rounds are as before. The last of these may
     /// have become the last of all, or no longer be.
     fn encode(&mut self, model: &Model<'_>, unchanged: usize) {
-        let (scenario, algorithm) = (self.run.extended(), model.algorithm());
+        let (scenario, algorithm) = (self.run.scenario(), model.algorithm());
         self.sections.truncate(unchanged.min(scenario.rounds.len()).saturating_sub(1));
         let missing = self.sections.len()..scenario.rounds.len();
         self.sections.extend(
-            missing
-                .map(|index| address::encode(&text::section_extended(scenario, algorithm, index))),
+            missing.map(|index| address::encode(&text::section(scenario, algorithm, index))),
         );
-        self.encoded =
-            address::encode(&text::head_extended(scenario, algorithm)) + &self.sections.concat();
+        self.encoded = address::encode(&text::head(scenario, algorithm)) + &self.sections.concat();
     }
 
     /// The frame to show first: where the verdict is decided, or else the last.
@@ -90,7 +88,7 @@ impl<'a> Session<'a> {
         host: &'a mut dyn Host,
         bounds: Bounds,
     ) -> Session<'a> {
-        let subject = run.extended().subject.clone();
+        let subject = run.scenario().subject.clone();
         let current = Current::new(&model, run);
         let url = address::join(&current.encoded, &Focus::default(), current.highlight(&model));
         let mut session = Session {
@@ -130,9 +128,9 @@ impl<'a> Session<'a> {
 
     /// Whether the run of `url` was made for an algorithm of this name, and all its choices apply.
     pub fn fits(&self, url: &str) -> bool {
-        let scenario = text::parse_extended(&recovered(url), self.model.algorithm()).ok();
+        let scenario = text::parse(&recovered(url), self.model.algorithm()).ok();
         scenario.filter(|run| run.subject.algorithm == self.subject.algorithm).is_some_and(|run| {
-            let findings = Run::new_extended(&self.model, run).report(&self.model).findings;
+            let findings = Run::new(&self.model, run).report(&self.model).findings;
             // A finding without a frame, such as "nothing is tested", applies to a new run too.
             !findings.iter().any(|(at, found)| at.is_some() && found.kind == Kind::Inapplicable)
         })
@@ -199,7 +197,7 @@ impl<'a> Session<'a> {
                 .map_err(|why| format!("The run in the URL cannot be opened: {why}"))?;
         }
         match &self.current {
-            Some(current) if at <= current.run.extended().rounds.len() => {
+            Some(current) if at <= current.run.scenario().rounds.len() => {
                 Ok(at.min(current.last()))
             }
             _ => {
@@ -209,7 +207,7 @@ impl<'a> Session<'a> {
     }
 
     fn load(&mut self, text: &str, notices: &mut Vec<Notice>) -> Result<(), text::Malformed> {
-        let mut scenario = text::parse_extended(text, self.model.algorithm())?;
+        let mut scenario = text::parse(text, self.model.algorithm())?;
         let other = Some(std::mem::replace(&mut scenario.subject, self.subject.clone()).algorithm)
             .filter(|name| *name != self.subject.algorithm);
         notices
@@ -218,13 +216,13 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    fn replace(&mut self, scenario: ExtendedScenario) {
+    fn replace(&mut self, scenario: Scenario) {
         let run = match self.current.take() {
             Some(Current { mut run, .. }) => {
-                run.replace_extended(&self.model, scenario);
+                run.replace(&self.model, scenario);
                 run
             }
-            None => Run::new_extended(&self.model, scenario),
+            None => Run::new(&self.model, scenario),
         };
         self.current = Some(Current::new(&self.model, run));
     }
@@ -232,14 +230,14 @@ impl<'a> Session<'a> {
     /// How the page labels the current run if an action drops its rounds after the frame `at`.
     fn label(&self, at: usize) -> Option<String> {
         let run =
-            &self.current.as_ref().filter(|current| at < current.run.extended().rounds.len())?.run;
+            &self.current.as_ref().filter(|current| at < current.run.scenario().rounds.len())?.run;
         let report = run.report(&self.model);
         let outcome = match report.cause().map(|(_, cause)| &cause.function) {
             None => "no violation".into(),
             Some(_) if report.verdict == Verdict::Undecided => "undecided".into(),
             Some(function) => format!("✗ {}", function.as_deref().unwrap_or("fails")),
         };
-        Some(format!("{}, {outcome}", counted(run.extended().rounds.len(), "round")))
+        Some(format!("{}, {outcome}", counted(run.scenario().rounds.len(), "round")))
     }
 
     /// The actions that replace the scenario.
@@ -263,10 +261,10 @@ impl<'a> Session<'a> {
             (Action::New, _) => {
                 let setup = suggested(&self.model, None, &[])
                     .ok_or("no admissible parameters were found for a small system")?;
-                self.replace(ExtendedScenario {
+                self.replace(Scenario {
                     subject: self.subject.clone(),
                     setup,
-                    ..ExtendedScenario::default()
+                    ..Scenario::default()
                 });
                 *at = 0;
             }
@@ -276,7 +274,7 @@ impl<'a> Session<'a> {
                 *at = self.current.as_ref().map_or(0, |current| current.highlight(&self.model));
             }
             (Action::Setup(change), Some(current)) => {
-                let scenario = edit::setup(&self.model, current.run.extended().clone(), change)?;
+                let scenario = edit::setup(&self.model, current.run.scenario().clone(), change)?;
                 self.replace(scenario);
             }
             (Action::Focus(change), Some(_)) => self.inspector.edit(change)?,
@@ -302,7 +300,7 @@ fn recovered(url: &str) -> String {
 fn late_bound(run: &Run) -> String {
     let sentence =
         |count: u8| format!(" A run has at most {}.", counted(count.into(), "late message"));
-    run.extended().late.bound.map(sentence).unwrap_or_default()
+    run.scenario().late.bound.map(sentence).unwrap_or_default()
 }
 
 /// An action on the current run.
@@ -336,9 +334,9 @@ impl Turn<'_> {
             Action::Last => *self.at = self.current.last(),
             Action::Next if at < self.current.last() => *self.at += 1,
             Action::Next => {
-                self.advance(run.extended().rounds.get(at).cloned().unwrap_or_default())?
+                self.advance(run.scenario().rounds.get(at).cloned().unwrap_or_default())?
             }
-            Action::Repeat => self.advance(edit::repeated(run.extended(), at))?,
+            Action::Repeat => self.advance(edit::repeated(run.scenario(), at))?,
             Action::Crash { p } => {
                 let round = run.frames().get(at).and_then(|frame| frame.round.as_ref());
                 let active = &round.ok_or("there is no round at the start")?.sets.active;
@@ -356,14 +354,9 @@ impl Turn<'_> {
                 self.current.encode(model, at - 1);
             }
             Action::Search => notices.push(Notice::Remark(self.search()?)),
-            Action::Text => {
-                reply.text = Some(text::print_extended(run.extended(), model.algorithm()))
-            }
+            Action::Text => reply.text = Some(text::print(run.scenario(), model.algorithm())),
             Action::SaveScenario => {
-                reply.file = file(
-                    "scenario",
-                    text::print_extended(&run.as_test_extended(model), model.algorithm()),
-                )
+                reply.file = file("scenario", text::print(&run.as_test(model), model.algorithm()))
             }
             Action::SaveItf if run.frames().is_empty() => {
                 return Err("the run has no first state".into());
@@ -375,7 +368,7 @@ impl Turn<'_> {
     }
 
     /// Sets the choices of the next round, and shows it.
-    fn advance(&mut self, choices: ExtendedChoices) -> Result<(), String> {
+    fn advance(&mut self, choices: Choices) -> Result<(), String> {
         let (at, run) = (*self.at, &mut self.current.run);
         let state = &run
             .frames()
@@ -389,7 +382,7 @@ impl Turn<'_> {
                 MAX_BYTES >> 21
             ));
         }
-        run.set_extended(self.model, at, choices);
+        run.set(self.model, at, choices);
         crash::follow_losses(self.model, run, at);
         self.current.encode(self.model, at);
         *self.at += 1;
@@ -424,7 +417,7 @@ impl Turn<'_> {
         };
 
         // At the setup, the user's own inputs get the first half of the time.
-        let varies_setup = at == 0 && run.extended().setup.origin.is_none();
+        let varies_setup = at == 0 && run.scenario().setup.origin.is_none();
         let time = if varies_setup { self.bounds.time / 2 } else { self.bounds.time };
         let bounds = Bounds { time, ..self.bounds };
         let is_whole = run.frames()[0].state.now == run.frames()[0].state.first;
@@ -440,16 +433,16 @@ impl Turn<'_> {
                 Found::Nothing(covered) => return Ok(covered + schedule + &late_bound(run)),
                 Found::Violation(violation) => violation,
             };
-        let old = run.extended().clone();
+        let old = run.scenario().clone();
         run.truncate(at);
-        if let Err(failure) = import::extend_extended(model, run, &violation.run) {
-            run.replace_extended(model, old);
+        if let Err(failure) = import::extend(model, run, &violation.run) {
+            run.replace(model, old);
             return Err(failure.into());
         }
 
-        let added = run.extended().rounds[at..].iter();
+        let added = run.scenario().rounds[at..].iter();
         let recoveries: String = added
-            .flat_map(|choices| choices.base.transitions.keys())
+            .flat_map(|choices| choices.transitions.keys())
             .map(|p| format!(" {p} recovers, which the fault model allows."))
             .collect();
         self.current.encode(model, at);
@@ -464,7 +457,7 @@ impl Turn<'_> {
     /// Replaces the whole run by one from another setup to a violation. Returns what happened.
     fn search_setups(&mut self, bounds: Bounds) -> Result<String, String> {
         let run = &self.current.run;
-        let max_late = run.extended().late.bound;
+        let max_late = run.scenario().late.bound;
         let machine = self.model.extended(max_late).map_err(ToString::to_string)?;
         let found = search_setups(machine, &run.frames()[0].state, bounds, self.host);
         let violation = match found.map_err(|error| format!("the search failed: {error}"))? {
@@ -472,9 +465,9 @@ impl Turn<'_> {
             Found::Violation(violation) => violation,
         };
 
-        let subject = &run.extended().subject;
-        let run = import::counterexample_extended(self.model, subject, &violation.run, max_late)?;
-        let setup = &run.extended().setup;
+        let subject = &run.scenario().subject;
+        let run = import::counterexample(self.model, subject, &violation.run, max_late)?;
+        let setup = &run.scenario().setup;
         let correct = setup.inputs.iter().filter(|(p, _)| !setup.faulty.contains(p));
         let inputs = correct.map(|(p, input)| format!(", input {p} = {input}"));
         let faulty = setup.faulty.iter().map(|p| format!(", {p} is faulty"));
@@ -482,7 +475,7 @@ impl Turn<'_> {
             "The checker has chosen a setup (n = {}{}) and {}: {}.",
             setup.n,
             inputs.chain(faulty).collect::<String>(),
-            counted(run.extended().rounds.len(), "round"),
+            counted(run.scenario().rounds.len(), "round"),
             violation.explanation
         );
         remark.extend(report::caveat(self.model, &run).map(|caveat| format!(" {caveat}")));
@@ -499,7 +492,7 @@ impl Turn<'_> {
         let Some(round) = run.frames().get(at).and_then(|frame| frame.round.as_ref()) else {
             return vec![];
         };
-        let (before, n) = (&run.frames()[at - 1].state, run.extended().setup.n);
+        let (before, n) = (&run.frames()[at - 1].state, run.scenario().setup.n);
         let sent = Pid::all(n)
             .flat_map(|from| Pid::all(n).filter_map(move |to| round.sent(from, to).cloned()));
         let mut all: Vec<Datum> = vec![];

@@ -17,9 +17,9 @@ use crate::Verdict;
 use crate::diagnosis::Reason;
 use crate::page::sequence::Sequence;
 use crate::page::{escaped, prose};
+use crate::scenario::Choices;
 use crate::scenario::Subject;
-use crate::scenario::drawn::{drawn_extended, outboxes_of};
-use crate::scenario::extended::ExtendedChoices;
+use crate::scenario::drawn::{drawn, outboxes_of};
 use crate::scenario::findings::Kind;
 use crate::scenario::model::Model;
 use crate::scenario::run::{Placed, Report, Run};
@@ -49,7 +49,7 @@ pub fn page(
     inspector: &Inspector,
     notices: &[Notice],
 ) -> String {
-    let (report, scenario) = (run.report(model), run.extended());
+    let (report, scenario) = (run.report(model), run.scenario());
     let mut facts = vec![format!("n = {}", scenario.setup.n)];
     facts.extend(scenario.setup.parameters.iter().map(|(name, value)| format!("{name} = {value}")));
     facts.extend(scenario.setup.faulty.iter().map(|p| format!("{p} is faulty")));
@@ -140,7 +140,7 @@ fn header(subject: &Subject, facts: &str, buttons: &str) -> String {
 }
 
 fn toolbar(run: &Run, at: usize) -> String {
-    let is_last = at >= run.extended().rounds.len();
+    let is_last = at >= run.scenario().rounds.len();
     let has_state = run.frames().get(at).is_some_and(|frame| !frame.is_stuck());
     let only_if = |is_enabled: bool, button: String| {
         if is_enabled {
@@ -206,7 +206,7 @@ fn toolbar(run: &Run, at: usize) -> String {
 
 /// A button for each round near the current one, grouped by phase.
 fn timeline(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
-    let (scenario, last) = (run.extended(), run.frames().len().saturating_sub(1));
+    let (scenario, last) = (run.scenario(), run.frames().len().saturating_sub(1));
     let (shown, length) = (
         at.saturating_sub(TIMELINE_ROUNDS).max(1)..=last.min(at + TIMELINE_ROUNDS),
         model.algorithm().rounds.len(),
@@ -219,7 +219,7 @@ fn timeline(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String 
             .filter(|(place, _)| *place == Some(frame))
             .map(|(_, found)| found.kind.verdict());
         let class = worst.fold(Verdict::Holds, Verdict::and).word();
-        let chosen = if frame > 0 && scenario.rounds[frame - 1] != ExtendedChoices::default() {
+        let chosen = if frame > 0 && scenario.rounds[frame - 1] != Choices::default() {
             " chosen"
         } else {
             ""
@@ -317,12 +317,11 @@ fn diagram(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
     let before =
         at.saturating_sub(DIAGRAM_ROUNDS / 2).min(frames.saturating_sub(DIAGRAM_ROUNDS + 1));
     let shown = before..frames.min(before + DIAGRAM_ROUNDS + 1);
-    let first = run.extended().setup.first_round();
+    let first = run.scenario().setup.first_round();
 
-    let (picture, disturbances) = drawn_extended(model, run, report, shown.clone());
+    let picture = drawn(model, run, report, shown.clone());
     let sequence = Sequence {
         run: &picture,
-        disturbances: &disturbances,
         outboxes: &outboxes_of(model, run, shown),
         first: (before > 0).then_some(first + before),
     };

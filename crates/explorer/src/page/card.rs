@@ -1,6 +1,6 @@
 //! The labels on the line of a process: what a round changed, or how the process ended.
 
-use super::story::{Disturbances, End, Message, Run, State, Step, brief};
+use super::story::{End, Message, Run, State, Step, brief};
 use super::svg::{DECISIONS, Drawing, cut, escaped};
 use super::terse::{added, terse};
 use heardof_core::Datum;
@@ -92,14 +92,13 @@ impl Card {
 /// The cards of a run.
 pub struct Cards<'a> {
     run: &'a Run,
-    disturbances: &'a Disturbances,
     decisions: Vec<&'a str>,
 }
 
 impl<'a> Cards<'a> {
     /// Those of this run.
-    pub fn new(run: &'a Run, disturbances: &'a Disturbances) -> Cards<'a> {
-        Cards { run, disturbances, decisions: run.decisions() }
+    pub fn new(run: &'a Run) -> Cards<'a> {
+        Cards { run, decisions: run.decisions() }
     }
 
     fn number(&self, decision: &str) -> Option<usize> {
@@ -179,7 +178,7 @@ impl<'a> Cards<'a> {
 
         // A long card loses its last lines, so the faults come first.
         let late = |message: &Message| {
-            let late = self.disturbances.lateness(&self.run.rounds[k], p, message)?;
+            let late = message.late?;
             Some(format!("p{}, {late}: {}", message.from, message.text))
         };
         let mut lines = self.faults(k, p);
@@ -216,7 +215,7 @@ impl<'a> Cards<'a> {
         let was_down = k > 0 && self.run.rounds[k - 1].steps[p].is_down;
         let faults = [
             (round.steps[p].is_down && !was_down, "✕ crashed"),
-            (self.disturbances.has_restart(round, p), "↻ restarts"),
+            (round.steps[p].restarts, "↻ restarts"),
         ];
         faults.into_iter().filter(|(occurs, _)| *occurs).map(|(_, text)| text.into()).collect()
     }

@@ -13,7 +13,7 @@
 //! Rounds that do not fit in one row continue in the next.
 
 use super::card::{Card, Cards, fits_arrow};
-use super::story::{Disturbances, Late, Message, Run, Step};
+use super::story::{Message, Run, Step};
 use super::svg::{DECISIONS, Drawing, cut, escaped};
 use std::fmt::Write as _;
 
@@ -73,8 +73,8 @@ impl Frame {
 }
 
 /// Draws a run: pictures to put below each other.
-pub fn draw(run: &Run, disturbances: &Disturbances) -> Vec<Drawing> {
-    let artist = Artist::new(run, disturbances, Purpose::Reading);
+pub fn draw(run: &Run) -> Vec<Drawing> {
+    let artist = Artist::new(run);
     let columns = artist.columns();
     let widest = rows(&columns, WIDTH);
     // As many rows as it takes, and all about as long.
@@ -86,20 +86,6 @@ pub fn draw(run: &Run, disturbances: &Disturbances) -> Vec<Drawing> {
         .into_iter()
         .map(|row| artist.row(row))
         .collect()
-}
-
-/// Draws one row: from the round `first` on, or from the start. Each message has a target for the
-/// pointer. Only programs of earlier releases call it.
-pub fn playable(run: &Run, first: Option<usize>) -> Drawing {
-    let disturbances = Disturbances::default();
-    let artist = Artist::new(run, &disturbances, Purpose::Playing);
-    let mut columns = artist.columns();
-    columns.retain(|column| match column.what {
-        What::Start => first.is_none(),
-        What::Round(k) => first.is_none_or(|first| run.rounds[k].number >= first),
-        What::Gap(..) | What::End => false,
-    });
-    artist.row(&columns)
 }
 
 /// As many columns in a row as fit; neither the start nor the end stands alone, and a phase stays
@@ -123,9 +109,9 @@ fn rows(columns: &[Column], width: f64) -> Vec<&[Column]> {
 }
 
 /// The same as one picture.
-pub fn drawn(run: &Run, disturbances: &Disturbances) -> Drawing {
+pub fn drawn(run: &Run) -> Drawing {
     let mut all = Drawing::default();
-    for row in draw(run, disturbances) {
+    for row in draw(run) {
         let at = if all.height > 0.0 { all.height + 20.0 } else { 0.0 };
         all.add(format_args!("<g transform=\"translate(0 {at:.0})\">{}</g>", row.body));
         (all.width, all.height) = (all.width.max(row.width), at + row.height);
@@ -135,22 +121,12 @@ pub fn drawn(run: &Run, disturbances: &Disturbances) -> Drawing {
 
 struct Artist<'a> {
     run: &'a Run,
-    disturbances: &'a Disturbances,
     cards: Cards<'a>,
-    purpose: Purpose,
-}
-
-/// What a picture is for.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Purpose {
-    Reading,
-    /// Messages can be clicked, and the page around the picture shows the heard-of sets.
-    Playing,
 }
 
 impl<'a> Artist<'a> {
-    fn new(run: &'a Run, disturbances: &'a Disturbances, purpose: Purpose) -> Artist<'a> {
-        Artist { run, disturbances, cards: Cards::new(run, disturbances), purpose }
+    fn new(run: &'a Run) -> Artist<'a> {
+        Artist { run, cards: Cards::new(run) }
     }
 
     fn n(&self) -> usize {
@@ -223,11 +199,7 @@ impl<'a> Artist<'a> {
         let squares = lines + if marks.is_empty() { 0.0 } else { FLAGS } + DIGITS;
         let frame = Frame { high, squares, cell: if self.has_lines() { 14.0 } else { 8.0 } };
         let width = LEFT + columns.iter().map(|column| column.width).sum::<f64>() + 12.0;
-        let height = if self.purpose == Purpose::Playing {
-            lines + FLAGS
-        } else {
-            squares + frame.cell * self.n() as f64 + 8.0
-        };
+        let height = squares + frame.cell * self.n() as f64 + 8.0;
         let mut out = Drawing { width, height, body: String::new() };
         let mut x = LEFT;
         let mut phase = None;
@@ -242,9 +214,7 @@ impl<'a> Artist<'a> {
             }
             x += column.width;
         }
-        if self.purpose == Purpose::Reading {
-            self.names(&mut out, &frame);
-        }
+        self.names(&mut out, &frame);
 
         for (at, says) in marks {
             let x = LEFT + columns[..=at].iter().map(|column| column.width).sum::<f64>() - 3.0;
@@ -256,14 +226,6 @@ impl<'a> Artist<'a> {
             let (class, x) =
                 if x > width / 2.0 { ("says end", x - 7.0) } else { ("says", x + 7.0) };
             out.text(class, x, lines + 17.0, &says);
-            out.add(format_args!("</g>"));
-        }
-        if self.purpose == Purpose::Playing {
-            // The page keeps this group in view while the row scrolls.
-            out.add(format_args!(
-                "<g id=\"names\"><rect class=\"paper\" width=\"28\" height=\"{height:.0}\"/>"
-            ));
-            self.names(&mut out, &frame);
             out.add(format_args!("</g>"));
         }
         out
@@ -386,8 +348,7 @@ impl<'a> Artist<'a> {
             }
             for (p, step) in round.steps.iter().enumerate() {
                 for m in &step.heard {
-                    let late = self.disturbances.lateness(round, p, m);
-                    heard(out, (from, frame.y(m.from)), (to, frame.y(p)), p, m, late);
+                    heard(out, (from, frame.y(m.from)), (to, frame.y(p)), p, m);
                 }
             }
             if let Some(p) = round.coordinator {
@@ -406,10 +367,7 @@ impl<'a> Artist<'a> {
                 }
             }
         }
-        match self.purpose {
-            Purpose::Reading => self.squares(out, frame, x + 22.0, &round.steps),
-            Purpose::Playing => targets(out, frame, (x + 8.0, x + column.arrows), &round.steps),
-        }
+        self.squares(out, frame, x + 22.0, &round.steps);
         out.add(format_args!("</g>"));
     }
 
@@ -475,28 +433,6 @@ impl<'a> Artist<'a> {
     }
 }
 
-/// An invisible wide line over each message. It leaves out the ends, where the messages of a
-/// process meet.
-fn targets(out: &mut Drawing, frame: &Frame, (left, right): (f64, f64), steps: &[Step]) {
-    for (p, step) in steps.iter().enumerate() {
-        for message in step.heard.iter().chain(&step.missed) {
-            let (q, title) = (message.from, title(p, message, ""));
-            let at = |share: f64| {
-                format!(
-                    "{:.0} {:.0}",
-                    left + share * (right - left),
-                    frame.y(q) + share * (frame.y(p) - frame.y(q))
-                )
-            };
-            out.add(format_args!(
-                "<path class=\"target\" data-link=\"{q} {p}\" d=\"M{}L{}\">{title}</path>",
-                at(0.1),
-                at(0.9)
-            ));
-        }
-    }
-}
-
 /// The class of a line in the colour of a decision.
 fn line(class: &str, decided: Option<usize>) -> String {
     decided.map_or(class.into(), |d| format!("{class} decided d{}", d % DECISIONS))
@@ -507,20 +443,13 @@ fn title(to: usize, message: &Message, what: &str) -> String {
 }
 
 /// An arrow whose head is part of the line, so that it has its colour.
-fn heard(
-    out: &mut Drawing,
-    from: (f64, f64),
-    to: (f64, f64),
-    p: usize,
-    message: &Message,
-    late: Option<Late>,
-) {
+fn heard(out: &mut Drawing, from: (f64, f64), to: (f64, f64), p: usize, message: &Message) {
     let (dx, dy) = (to.0 - from.0, to.1 - from.1);
     let length = dx.hypot(dy);
     let (ux, uy) = (dx / length, dy / length);
     let side = |turn: f64| (to.0 - 8.0 * ux - turn * 3.5 * uy, to.1 - 8.0 * uy + turn * 3.5 * ux);
     let ((ax, ay), (bx, by)) = (side(1.0), side(-1.0));
-    let (class, what) = match late {
+    let (class, what) = match message.late {
         Some(late) => ("late", format!(", {late}")),
         None if message.forged => ("f", ", which is not what was sent".into()),
         None => ("h", String::new()),

@@ -1,7 +1,7 @@
 //! Example runs for pictures: an algorithm under many faults, and under none.
 
 use super::story::Run;
-use super::tell::{Given, Part, Teller, plain, rounds_read, texts};
+use super::tell::{Given, Part, Teller, rounds_read, texts};
 use heardof_check::fault::size;
 use heardof_core::datum::Datum;
 use heardof_core::heard_of::HeardOfData;
@@ -115,7 +115,7 @@ pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Re
             Pid::all(n).zip(round.heard.into_iter().zip(round.forged)).map(given).collect();
         teller.round(number, &given)?;
     }
-    plain(teller.finish())
+    Ok(teller.finish())
 }
 
 impl Play<'_> {

@@ -11,7 +11,7 @@
 //! the explorer's server forbids inline styles.
 
 use super::card::Cards;
-use super::story::{Disturbances, Late, Message, Run};
+use super::story::{Message, Run};
 use super::svg::{cut, escaped};
 
 pub const STYLE: &str = include_str!("sequence.css");
@@ -22,7 +22,6 @@ const MAX_CHARS: usize = 300;
 /// What to draw.
 pub struct Sequence<'a> {
     pub run: &'a Run,
-    pub disturbances: &'a Disturbances,
     /// The fields whose changes are left out.
     pub outboxes: &'a [&'a str],
     /// The number of the first round that is drawn; `None` also draws the start.
@@ -32,7 +31,6 @@ pub struct Sequence<'a> {
 /// One text from one sender.
 struct Arrow<'a> {
     message: &'a Message,
-    late: Option<Late>,
     /// Each with whether it hears the message.
     receivers: Vec<(usize, bool)>,
 }
@@ -40,7 +38,7 @@ struct Arrow<'a> {
 impl Sequence<'_> {
     pub fn html(&self) -> String {
         let run = self.run;
-        let cards = Cards::new(run, self.disturbances);
+        let cards = Cards::new(run);
         let name = |p: usize| format!("<text x=\"{}\" y=\"15\">p{p}</text>", self.x(p));
         let mut out = format!(
             "<div class=\"sequence\"><div class=\"row head\"><div>round</div><svg height=\"20\">{}</svg>\
@@ -141,10 +139,9 @@ impl Sequence<'_> {
         for (p, step) in round.steps.iter().enumerate() {
             let heard = step.heard.iter().map(|message| (message, true));
             for (message, is_heard) in heard.chain(step.missed.iter().map(|it| (it, false))) {
-                let late = self.disturbances.lateness(round, p, message).filter(|_| is_heard);
-                match arrows.iter_mut().find(|it| it.message == message && it.late == late) {
+                match arrows.iter_mut().find(|it| it.message == message) {
                     Some(arrow) => arrow.receivers.push((p, is_heard)),
-                    None => arrows.push(Arrow { message, late, receivers: vec![(p, is_heard)] }),
+                    None => arrows.push(Arrow { message, receivers: vec![(p, is_heard)] }),
                 }
             }
         }
@@ -152,7 +149,7 @@ impl Sequence<'_> {
         arrows
     }
 
-    fn arrow(&self, Arrow { message, late, receivers }: &Arrow<'_>) -> String {
+    fn arrow(&self, Arrow { message, receivers }: &Arrow<'_>) -> String {
         let from = message.from;
         let mut parts = String::new();
         // A line to a receiver that hears it covers those to the others.
@@ -167,7 +164,7 @@ impl Sequence<'_> {
         parts += &format!("<circle cx=\"{}\" cy=\"8\" r=\"3.5\"/>", self.x(from));
         parts.extend(receivers.iter().map(|(to, is_heard)| self.tip((from, *to), *is_heard)));
 
-        let (class, note) = match late {
+        let (class, note) = match message.late {
             Some(late) => ("late", format!(" ({late})")),
             None if message.forged => ("forged", " (forged)".into()),
             None => ("sent", String::new()),

@@ -1,14 +1,14 @@
 //! Every state of a run as a table: a row for each round, a column for each process, and what a
 //! round changed.
 
-use super::story::{Disturbances, End, Message, Run, State, Step};
+use super::story::{End, Message, Run, State, Step};
 use super::svg::escaped;
 
 /// With more fields only what changes is shown at first.
 const MANY_FIELDS: usize = 3;
 
 /// The table of a run.
-pub fn table(run: &Run, disturbances: &Disturbances) -> String {
+pub fn table(run: &Run) -> String {
     let processes: String =
         (0..run.processes.len()).map(|p| format!("<th scope=col>p{p}</th>")).collect();
     let checked = if run.fields.len() > MANY_FIELDS { " checked" } else { "" };
@@ -38,22 +38,21 @@ pub fn table(run: &Run, disturbances: &Disturbances) -> String {
             round.phase
         );
         for (p, step) in round.steps.iter().enumerate() {
-            out += &format!("<td>{}</td>", cell(run, disturbances, k, p, step));
+            out += &format!("<td>{}</td>", cell(run, k, p, step));
         }
         out += "</tr>\n";
     }
     out + &ends(run) + "</tbody>\n</table></div>\n"
 }
 
-fn cell(run: &Run, disturbances: &Disturbances, k: usize, p: usize, step: &Step) -> String {
+fn cell(run: &Run, k: usize, p: usize, step: &Step) -> String {
     if !step.acts {
         return String::new();
     }
 
-    let round = &run.rounds[k];
     let one = |message: &Message, is_heard: bool| match (is_heard, message.forged) {
         (false, _) => format!("<s>p{}</s>", message.from),
-        (true, _) if let Some(late) = disturbances.lateness(round, p, message) => {
+        (true, _) if let Some(late) = message.late => {
             format!("p{} <b>({late}: {})</b>", message.from, escaped(&message.text))
         }
         (true, false) => format!("p{}", message.from),
@@ -75,7 +74,7 @@ fn cell(run: &Run, disturbances: &Disturbances, k: usize, p: usize, step: &Step)
     if let Some(request) = &step.request {
         out += &format!("<div class=hears>request {}</div>", escaped(request));
     }
-    if disturbances.has_restart(round, p) {
+    if step.restarts {
         out += "<div class=hears><b>restarts</b></div>";
     }
     out + &fields(run, &step.after, Some(run.before(k, p)))

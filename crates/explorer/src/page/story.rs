@@ -9,7 +9,6 @@
 //! States are strings, one for each field.
 
 use heardof_core::{Datum, Pid, Sort, ir, roles};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// A run with what is said about it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -124,6 +123,8 @@ pub struct Step {
     pub ties: Vec<usize>,
     /// What the application asked for.
     pub request: Option<String>,
+    /// Whether it executes `restart` after its `update`.
+    pub restarts: bool,
     /// The state afterwards.
     pub after: State,
 }
@@ -137,16 +138,8 @@ pub struct Message {
     pub text: String,
     /// It is not what the text of the algorithm sends.
     pub forged: bool,
-}
-
-/// The late messages and the restarts of a [`Run`]. They are filed under the numbers of their
-/// rounds, so they also fit the [shortened](Run::shortened) run.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Disturbances {
-    /// By round, sender and receiver: the heard messages that were sent in an earlier phase.
-    pub(crate) late: BTreeMap<(usize, usize, usize), Late>,
-    /// Each round, with each process that executes `restart` after its `update`.
-    pub(crate) restarts: BTreeSet<(usize, usize)>,
+    /// It is heard, but was sent in an earlier phase.
+    pub(crate) late: Option<Late>,
 }
 
 /// When a late message was sent.
@@ -154,22 +147,6 @@ pub struct Disturbances {
 pub(crate) struct Late {
     /// `None`: before the start of the run.
     pub(crate) phase: Option<usize>,
-}
-
-impl Disturbances {
-    /// Whether no message is late, and no process restarts.
-    pub fn is_empty(&self) -> bool {
-        self.late.is_empty() && self.restarts.is_empty()
-    }
-
-    /// `None` unless `message`, which `p` hears in `round`, was sent in an earlier phase.
-    pub(crate) fn lateness(&self, round: &Round, p: usize, message: &Message) -> Option<Late> {
-        self.late.get(&(round.number, message.from, p)).copied()
-    }
-
-    pub(crate) fn has_restart(&self, round: &Round, p: usize) -> bool {
-        self.restarts.contains(&(round.number, p))
-    }
 }
 
 impl std::fmt::Display for Late {

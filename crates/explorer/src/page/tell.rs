@@ -3,9 +3,7 @@
 //! Counterexamples of the checker and traces of real or simulated processes contain the heard-of
 //! sets. The messages sent, the messages lost, and every state follow from them.
 
-use super::story::{
-    Disturbances, End, Field, Late, Mark, Message, Process, Round, Run, State, Step,
-};
+use super::story::{End, Field, Late, Mark, Message, Process, Round, Run, State, Step};
 use heardof_check::Violation;
 use heardof_core::datum::Datum;
 use heardof_core::ir::Algorithm;
@@ -41,17 +39,8 @@ pub(super) struct Given {
     pub(super) digest: Option<u64>,
 }
 
-/// The run that shows a violation. One with late messages or restarts is an error: it needs
-/// [`violation_extended`].
+/// The run that shows a violation.
 pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, Stuck> {
-    plain(violation_extended(machine, violation)?)
-}
-
-/// The run that shows a violation, with its late messages and restarts.
-pub fn violation_extended(
-    machine: &dyn Machine,
-    violation: &Violation,
-) -> Result<(Run, Disturbances), Stuck> {
     let found = &violation.run;
     let states = Pid::all(found.n)
         .zip(&found.before)
@@ -81,17 +70,6 @@ pub fn violation_extended(
         None => Mark { after, process: None, says: format!("✗ {}", violation.property) },
     });
     Ok(teller.finish())
-}
-
-/// The run alone, unless its picture would then be misleading.
-pub(super) fn plain((run, disturbances): (Run, Disturbances)) -> Result<Run, Stuck> {
-    if disturbances.is_empty() {
-        Ok(run)
-    } else {
-        Err(Stuck::Sort(
-            "the run has late messages or restarts, which a plain picture lacks".into(),
-        ))
-    }
 }
 
 /// The run of these traces, which can be replayed. A process without a trace is faulty or took no
@@ -131,7 +109,7 @@ pub fn traces(
         process.byzantine = forgeries.faulty().contains(&Pid::new(p));
         process.end = end(of(p), alive(p)).filter(|_| !process.byzantine);
     }
-    plain(teller.finish())
+    Ok(teller.finish())
 }
 
 fn given(
@@ -213,7 +191,6 @@ pub(super) struct Teller<'a> {
     /// `None`: nothing is known of it, and it is heard only where what it says is given.
     pub(super) states: Vec<Option<Datum>>,
     pub(super) run: Run,
-    disturbances: Disturbances,
 }
 
 impl<'a> Teller<'a> {
@@ -239,12 +216,11 @@ impl<'a> Teller<'a> {
             last_sent: BTreeMap::new(),
             states,
             run,
-            disturbances: Disturbances::default(),
         }
     }
 
-    pub(super) fn finish(self) -> (Run, Disturbances) {
-        (self.run.with_roles(self.parameters), self.disturbances)
+    pub(super) fn finish(self) -> Run {
+        self.run.with_roles(self.parameters)
     }
 
     /// The states, with `()` where nothing is known.
@@ -338,23 +314,21 @@ impl<'a> Teller<'a> {
         step: &mut Step,
     ) -> Result<Datum, Stuck> {
         let Given { act, has_tossed, digest, .. } = &given[p.index()];
-        let (k, number) = (round.place, round.number);
+        let k = round.place;
         let mailbox = round::deliver(p, act, sent);
 
         for (q, sender) in Pid::all(self.n).zip(given) {
-            let said = |message: &Datum, forged| Message {
+            let said = |message: &Datum, forged, late| Message {
                 from: q.index(),
                 text: message.to_string(),
                 forged,
+                late,
             };
             if let Some(message) = mailbox.get(q) {
-                step.heard.push(said(message, act.forged.get(&q).is_some()));
                 let late = self.late(k, (q, p), sender.act.request.as_ref(), message);
-                self.disturbances
-                    .late
-                    .extend(late.map(|late| ((number, q.index(), p.index()), late)));
+                step.heard.push(said(message, act.forged.get(&q).is_some(), late));
             } else if let (Some(outbox), Part::Acts) = (&sent[q.index()], sender.part) {
-                step.missed.extend(outbox.message_to(p).map(|message| said(message, false)));
+                step.missed.extend(outbox.message_to(p).map(|message| said(message, false, None)));
             }
         }
 
@@ -362,7 +336,7 @@ impl<'a> Teller<'a> {
         (step.acts, step.coin, step.ties) =
             (true, has_tossed.then_some(act.coin), act.ties.clone());
         step.request = choices.request.as_ref().map(Datum::to_string);
-        self.disturbances.restarts.extend(choices.restarts.then_some((number, p.index())));
+        step.restarts = choices.restarts;
 
         match self.compiled.zip(*digest) {
             Some((machine, digest)) => {

@@ -4,7 +4,7 @@ use super::story::{End, Field, Mark, Message, Process, Round, Run, Step, Story};
 use super::*;
 
 fn message(from: usize) -> Message {
-    Message { from, text: "<1>".into(), forged: false }
+    Message { from, text: "<1>".into(), forged: false, late: None }
 }
 
 /// Two processes; in each round p0 hears both and takes 1, and p1 hears only itself.
@@ -94,7 +94,7 @@ fn long_runs_go_on_below_and_lose_their_middle() {
         (run.rounds.len(), run.rounds[29].number, run.rounds[30].number),
         (MOST_ROUNDS, 29, 140)
     );
-    let rows = diagram::draw(&run, &Disturbances::default());
+    let rows = diagram::draw(&run);
     assert!(rows.len() > 5 && rows.iter().all(|row| row.width <= 1200.0), "{}", rows.len());
     let all: String = rows.iter().map(|row| row.body.as_str()).collect();
     assert!(all.contains(">110 rounds</text>") && all.contains(">left out</text>"));
@@ -105,7 +105,7 @@ fn long_runs_go_on_below_and_lose_their_middle() {
     );
     assert_eq!(all.matches("<g class=\"round\"").count(), MOST_ROUNDS);
     assert_eq!(
-        diagram::drawn(&run, &Disturbances::default()).height,
+        diagram::drawn(&run).height,
         rows.iter().map(|row| row.height + 20.0).sum::<f64>() - 20.0
     );
 }

@@ -3,41 +3,18 @@
 //! Example: `drawn(model, run, 10..20)` has the rounds that lead to the frames 10 to 19, and the
 //! violations in them.
 
-use super::extended::Earlier;
 use super::findings::Kind;
 use super::model::Model;
 use super::run::{Report, Run};
 use super::step::{Frame, Round, last_sent};
+use super::{Earlier, Link};
 use crate::diagnosis::outboxes;
-use crate::page::story::{
-    self, Disturbances, End, Field, Late, Mark, Message, Process, State, Step,
-};
+use crate::page::story::{self, End, Field, Late, Mark, Message, Process, State, Step};
 use crate::page::tell::texts;
 use crate::page::terse;
 use heardof_check::Counterexample;
 use heardof_core::Pid;
 use std::ops::Range;
-
-/// The rounds that lead to these frames.
-///
-/// # Panics
-/// If they have late messages or restarts, which need [`drawn_extended`]. [`Run::scenario`] tells
-/// where such a run comes from.
-pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>) -> story::Run {
-    let (picture, disturbances) = drawn_extended(model, run, report, frames);
-    assert!(disturbances.is_empty(), "late messages and restarts are drawn by `drawn_extended`");
-    picture
-}
-
-/// The rounds that lead to these frames, with their late messages and restarts.
-pub fn drawn_extended(
-    model: &Model<'_>,
-    run: &Run,
-    report: &Report,
-    frames: Range<usize>,
-) -> (story::Run, Disturbances) {
-    (picture(model, run, report, frames.clone()), disturbances(model, run, frames))
-}
 
 /// The fields that only hold messages in the rounds between these frames.
 pub fn outboxes_of(model: &Model<'_>, run: &Run, frames: Range<usize>) -> Vec<&'static str> {
@@ -76,50 +53,30 @@ pub fn outboxes_of(model: &Model<'_>, run: &Run, frames: Range<usize>) -> Vec<&'
     outboxes(run.machine(model), &part)
 }
 
-fn disturbances(model: &Model<'_>, run: &Run, frames: Range<usize>) -> Disturbances {
-    let mut all = Disturbances::default();
-    let rounds = frames.filter_map(|at| Some((at, run.frames().get(at)?.round.as_ref()?)));
-    for (at, round) in rounds {
-        let number = round.sets.round;
-        all.restarts.extend(round.restarted().iter().map(|p| (number, p.index())));
-
-        let is_heard = |(from, to): (Pid, Pid)| round.mailboxes[to.index()].has_heard(from);
-        for (ends, message) in round.late().into_iter().filter(|(ends, _)| is_heard(*ends)) {
-            let phase = match run.extended().rounds[at - 1].late[&ends] {
-                Earlier::Phase(phase) => Some(phase),
-                Earlier::Message(_) => {
-                    last_sent(model.algorithm(), &run.frames()[..at], ends, &message)
-                }
-            };
-            all.late.insert((number, ends.0.index(), ends.1.index()), Late { phase });
-        }
-    }
-    all
-}
-
-fn picture(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>) -> story::Run {
+/// The rounds that lead to these frames.
+pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>) -> story::Run {
     let (algorithm, Some(first)) = (model.algorithm(), run.frames().first()) else {
         return story::Run::default();
     };
     let (n, shown) = (first.state.now.len(), &run.frames()[frames]);
-    let rounds = || shown.iter().filter_map(|frame| Some((frame, frame.round.as_ref()?)));
+    let rounds = || shown.iter().filter_map(|frame| frame.round.as_ref());
     let process = |p: Pid| {
         let byzantine = first.state.byzantine.contains(&p);
-        let halted = rounds().find(|(_, round)| !byzantine && !round.sets.active.contains(&p));
+        let halted = rounds().find(|round| !byzantine && !round.sets.active.contains(&p));
         Process {
             start: state(first, p),
             byzantine,
-            end: halted.map(|(_, round)| (round.sets.round, End::Halted)),
+            end: halted.map(|round| (round.sets.round, End::Halted)),
         }
     };
-    let round = |(frame, round): (&Frame, &Round)| story::Round {
+    let round = |round: &Round| story::Round {
         number: round.sets.round,
         name: model.round(round.sets.round).name.clone(),
         phase: round.sets.round / algorithm.rounds.len(),
         coordinator: Some(round.coordinator.index()).filter(|p| model.has_coordinator && *p < n),
         good: false,
         steps: Pid::all(n)
-            .map(|p| step(&run.frames()[round.sets.round - first.state.round], frame, round, p))
+            .map(|p| step(model, run, round.sets.round - first.state.round, round, p))
             .collect(),
     };
     // One mark for each round: the labels of several would overlap.
@@ -154,18 +111,31 @@ fn state(frame: &Frame, p: Pid) -> State {
     texts((!frame.state.byzantine.contains(&p)).then(|| &frame.state.now[p.index()]))
 }
 
-fn step(previous: &Frame, frame: &Frame, round: &Round, to: Pid) -> Step {
+/// What `to` does in `round`, which has this index in `run`.
+fn step(model: &Model<'_>, run: &Run, index: usize, round: &Round, to: Pid) -> Step {
+    let (previous, frame) = (&run.frames()[index], &run.frames()[index + 1]);
+    let arrived = round.late();
+    let late = |ends: (Pid, Pid)| {
+        let message = arrived.get(&ends)?;
+        let phase = match run.scenario().rounds[index].links[&ends] {
+            Link::Late(Earlier::Phase(phase)) => Some(phase),
+            _ => last_sent(model.algorithm(), &run.frames()[..=index], ends, message),
+        };
+        Some(Late { phase })
+    };
+
     let (mailbox, acts) = (&round.mailboxes[to.index()], round.sets.active.contains(&to));
     let heard = mailbox.iter().map(|(from, message)| Message {
         from: from.index(),
         text: if round.is_forged(from, to) { terse(message) } else { message.to_string() },
         forged: round.is_forged(from, to),
+        late: late((from, to)),
     });
     let unheard = Pid::all(frame.state.now.len()).filter(|from| acts && !mailbox.has_heard(*from));
     let is_down = round.crashed.contains(&to);
     let missed = unheard.filter(|from| !round.crashed.contains(from)).filter_map(|from| {
         let text = round.sent(from, to)?.to_string();
-        Some(Message { from: from.index(), text, forged: false })
+        Some(Message { from: from.index(), text, forged: false, late: None })
     });
     Step {
         acts,
@@ -176,6 +146,7 @@ fn step(previous: &Frame, frame: &Frame, round: &Round, to: Pid) -> Step {
         coin: round.tossed[to.index()].then_some(round.sets.coins[to.index()]),
         ties: round.scripts[to.index()].clone(),
         request: round.request(to).as_ref().map(ToString::to_string),
+        restarts: round.restarted().contains(&to),
         after: state(frame, to),
     }
 }

@@ -139,21 +139,14 @@ impl<'a> Point<'a> {
         }
     }
 
-    /// Evaluates every function that applies here, and compares the expectations. A point does not
-    /// know the late messages and restarts of its round, so the predicate that excludes them has no
-    /// result.
-    pub fn judge(self, machine: &dyn Machine, expected: &[Expectation]) -> (Values, Vec<Finding>) {
-        let unknown = Stuck::Sort("the late messages and restarts of the round are unknown".into());
-        self.judge_extended(machine, expected, &Err(unknown), None)
-    }
-
-    /// The same, where `calm` is the value of that predicate, and `linearizable` that of the run so
-    /// far, if it is known.
-    pub(super) fn judge_extended(
+    /// Evaluates every function that applies here, and compares the expectations. `calm` tells
+    /// whether the round has no late message and no restart, and `linearizable` whether the run so
+    /// far is linearizable, where the caller knows that.
+    pub(super) fn judge(
         self,
         machine: &dyn Machine,
         expected: &[Expectation],
-        calm: &Result<bool, Stuck>,
+        calm: Option<bool>,
         linearizable: Option<Result<bool, Stuck>>,
     ) -> (Values, Vec<Finding>) {
         let algorithm = machine.algorithm();
@@ -162,7 +155,9 @@ impl<'a> Point<'a> {
             let subject = self.subject(algorithm, spec)?;
             Some(match self.reached {
                 // The text of this predicate is `true`: the language cannot state it.
-                Reached::Round { .. } if is_calm(&spec.function.name) => calm.clone(),
+                Reached::Round { .. } if is_calm(&spec.function.name) => calm.ok_or_else(|| {
+                    Stuck::Sort("the late messages and restarts of the round are unknown".into())
+                }),
                 // Without a history, the formula can only refute it.
                 _ if algorithm.linearizable() == Some(k) => linearizable
                     .clone()

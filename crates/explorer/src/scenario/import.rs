@@ -3,14 +3,15 @@
 //! Example: a round of a counterexample in which p0 hears {p0, p2} becomes `lose p1 to p0`, or
 //! `cut p1 to p0` if p1 sends it nothing.
 
-use super::ConversionError;
-use super::extended::{Earlier, ExtendedChoices, ExtendedLink, ExtendedScenario, LateSetup, Sent};
 use super::findings::Kind;
 use super::model::Model;
 use super::run::Run;
 use super::start::{examples, input_texts, parameter_texts};
 use super::step::{Frame, earlier_messages, last_sent};
-use super::{Choices, Link, MAX_PROCESSES, MAX_ROUNDS, Origin, Setup, Subject, Transition};
+use super::{
+    Choices, ConversionError, Earlier, LateSetup, Link, MAX_PROCESSES, MAX_ROUNDS, Origin,
+    Scenario, Sent, Setup, Subject, Transition,
+};
 use heardof_check::run::onward::forgeable;
 use heardof_check::{Counterexample, Values};
 use heardof_core::ir::adversary::{self, Extension, is_hidden, visible};
@@ -35,33 +36,26 @@ pub struct Given {
     pub coin: bool,
     pub request: Option<Datum>,
     pub ties: Vec<usize>,
-}
-
-/// The same, with the late messages and the restart.
-#[derive(Clone)]
-struct ExtendedGiven {
-    base: Given,
     /// By sender: the earlier message that arrives if the sender is heard.
-    late: Map<Pid, Datum>,
-    restarts: bool,
-}
-
-impl From<Given> for ExtendedGiven {
-    fn from(base: Given) -> ExtendedGiven {
-        ExtendedGiven { base, late: Map::new(), restarts: false }
-    }
+    pub late: Map<Pid, Datum>,
+    pub restarts: bool,
 }
 
 /// Takes the late messages and the restarts out of the requests of an extended machine.
-fn unpacked(model: &Model<'_>, round: usize, acts: Vec<Act>) -> Vec<ExtendedGiven> {
+fn unpacked(model: &Model<'_>, round: usize, acts: Vec<Act>) -> Vec<Given> {
     let place = round % model.algorithm().rounds.len();
-    let given = |Act { heard, forged, coin, request, ties, .. }| {
-        ExtendedGiven::from(Given { heard, forged, coin, request, ties })
+    let given = |Act { heard, forged, coin, request, ties, .. }| Given {
+        heard,
+        forged,
+        coin,
+        request,
+        ties,
+        ..Given::default()
     };
     let mut given = Vec::from_iter(acts.into_iter().map(given));
     for p in Pid::all(given.len()) {
-        let chosen = adversary::Choices::in_round(place, given[p.index()].base.request.as_ref());
-        given[p.index()].base.request = chosen.request;
+        let chosen = adversary::Choices::in_round(place, given[p.index()].request.as_ref());
+        given[p.index()].request = chosen.request;
         given[p.index()].restarts = chosen.restarts;
         for (to, message) in chosen.late {
             if let Some(receiver) = given.get_mut(to.index()) {
@@ -72,21 +66,12 @@ fn unpacked(model: &Model<'_>, round: usize, acts: Vec<Act>) -> Vec<ExtendedGive
     given
 }
 
-/// The error of the functions whose callers expect a run with a plain scenario.
-fn not_plain() -> ConversionError {
-    ConversionError("the run has late messages or restarts, which a plain scenario lacks".into())
-}
-
-fn plain(run: Run) -> Result<Run, ConversionError> {
-    if run.extended().is_plain() { Ok(run) } else { Err(not_plain()) }
-}
-
 /// A run without rounds.
 pub fn begin(model: &Model<'_>, subject: &Subject, setup: Setup) -> Result<Run, ConversionError> {
-    begin_extended(model, subject, setup, LateSetup::default())
+    begin_with_late(model, subject, setup, LateSetup::default())
 }
 
-fn begin_extended(
+fn begin_with_late(
     model: &Model<'_>,
     subject: &Subject,
     setup: Setup,
@@ -100,26 +85,16 @@ fn begin_extended(
     }
 
     let subject = subject.clone();
-    Ok(Run::new_extended(model, ExtendedScenario { subject, setup, late, ..Default::default() }))
+    Ok(Run::new(model, Scenario { subject, setup, late, ..Default::default() }))
 }
 
 /// The choices that give each process `given` in the round after `run`, and their frame. They have
 /// no statement without an effect.
 pub fn choices(model: &Model<'_>, run: &Run, given: &[Given]) -> Option<(Choices, Frame)> {
-    let given = Vec::from_iter(given.iter().cloned().map(ExtendedGiven::from));
-    choices_extended(model, run, &given).map(|(choices, frame)| (choices.base, frame))
-}
-
-fn choices_extended(
-    model: &Model<'_>,
-    run: &Run,
-    given: &[ExtendedGiven],
-) -> Option<(ExtendedChoices, Frame)> {
-    let mut extended = ExtendedChoices::default();
-    let index = run.extended().rounds.len();
-    let number = run.extended().setup.first_round() + index;
-    for (to, ExtendedGiven { base: mine, late, restarts }) in Pid::all(given.len()).zip(given) {
-        let choices = &mut extended.base;
+    let mut choices = Choices::default();
+    let index = run.scenario().rounds.len();
+    let number = run.scenario().setup.first_round() + index;
+    for (to, mine) in Pid::all(given.len()).zip(given) {
         choices.links.extend(
             Pid::all(given.len())
                 .filter(|from| !mine.heard.contains(from))
@@ -139,27 +114,25 @@ fn choices_extended(
         );
         choices.pick(to, &mine.ties);
 
-        for (from, message) in late.iter().filter(|(from, _)| mine.heard.contains(from)) {
+        for (from, message) in mine.late.iter().filter(|(from, _)| mine.heard.contains(from)) {
             let earlier = Earlier::Message(message.to_string());
-            extended.set_link((*from, to), ExtendedLink::Late(earlier));
+            choices.links.insert((*from, to), Link::Late(earlier));
         }
-        extended.restarts.extend(restarts.then_some(to));
+        choices.restarts.extend(mine.restarts.then_some(to));
     }
 
     // The checker knows only heard-of sets, so it may use the links of a crashed process.
     for p in run.frames().get(index)?.crashed().iter() {
-        let is_heard = given.iter().any(|other| other.base.heard.contains(p));
-        let listens_again = !model.has_safety_predicate && !given[p.index()].base.heard.is_empty();
-        extended
-            .base
+        let is_heard = given.iter().any(|other| other.heard.contains(p));
+        let listens_again = !model.has_safety_predicate && !given[p.index()].heard.is_empty();
+        choices
             .transitions
             .extend((is_heard || listens_again).then_some((*p, Transition::Recover)));
     }
 
-    let frame = run.attempt_extended(model, index, &extended)?;
+    let frame = run.attempt(model, index, &choices)?;
     let round = frame.round.as_ref()?;
     let is_active = |p: &Pid| round.sets.active.contains(p);
-    let choices = &mut extended.base;
     choices
         .links
         .retain(|(from, to), link| is_active(to) && (is_active(from) || *link != Link::Cut));
@@ -172,18 +145,18 @@ fn choices_extended(
         .coins
         .retain(|p| round.tossed[p.index()] || model.predicates_read_coins || round.is_stuck);
     choices.requests.retain(|p, _| is_active(p));
-    extended.restarts.retain(is_active);
+    choices.restarts.retain(is_active);
 
     // The prover may choose a message that was never sent, which the machine ignores.
     let late = round.late();
-    extended.late.retain(|ends, _| late.contains_key(ends));
+    choices.links.retain(|ends, link| link.earlier().is_none() || late.contains_key(ends));
 
     // A phase still names the message after an edit has changed its text.
     for (ends, message) in &late {
         let phase = last_sent(model.algorithm(), &run.frames()[..=index], *ends, message);
-        extended.late.extend(phase.map(|phase| (*ends, Earlier::Phase(phase))));
+        choices.links.extend(phase.map(|phase| (*ends, Link::Late(Earlier::Phase(phase)))));
     }
-    Some((extended, frame))
+    Some((choices, frame))
 }
 
 /// Appends a round to `run`.
@@ -192,16 +165,8 @@ pub fn append(
     run: &mut Run,
     choices: Option<Choices>,
 ) -> Result<(), ConversionError> {
-    append_extended(model, run, choices.map(ExtendedChoices::from))
-}
-
-fn append_extended(
-    model: &Model<'_>,
-    run: &mut Run,
-    choices: Option<ExtendedChoices>,
-) -> Result<(), ConversionError> {
-    let index = run.extended().rounds.len();
-    if run.extended().setup.first_round() + index >= MAX_ROUNDS {
+    let index = run.scenario().rounds.len();
+    if run.scenario().setup.first_round() + index >= MAX_ROUNDS {
         return Err(ConversionError(format!("a scenario has at most {MAX_ROUNDS} rounds")));
     }
     let Some(choices) =
@@ -217,37 +182,20 @@ fn append_extended(
             last.map_or(String::new(), |last| run.sentence(model, last))
         )));
     };
-    run.set_extended(model, index, choices);
+    run.set(model, index, choices);
     Ok(())
 }
 
-/// Appends the rounds of a run of the checker, and compares their states with the checker's. Late
-/// messages and restarts are an error, after which `run` is as before.
-pub fn extend(
-    model: &Model<'_>,
-    run: &mut Run,
-    found: &Counterexample,
-) -> Result<(), ConversionError> {
-    let before = run.extended().rounds.len();
-    let result = extend_extended(model, run, found);
-    if run.extended().rounds[before..].iter().all(ExtendedChoices::is_plain) {
-        return result;
-    }
-
-    run.truncate(before);
-    Err(not_plain())
-}
-
-/// The same for rounds that may have late messages and restarts.
-pub(crate) fn extend_extended(
+/// Appends the rounds of a run of the checker, and compares their states with the checker's.
+pub(crate) fn extend(
     model: &Model<'_>,
     run: &mut Run,
     found: &Counterexample,
 ) -> Result<(), ConversionError> {
     for round in &found.rounds {
         let given = unpacked(model, round.number, round.acts());
-        let choices = choices_extended(model, run, &given);
-        append_extended(model, run, choices.map(|(choices, _)| choices))?;
+        let choices = choices(model, run, &given);
+        append(model, run, choices.map(|(choices, _)| choices))?;
         let now = &run.frames().last().expect("a round was appended").state.now;
         if let Some(p) = Pid::all(found.n)
             .find(|p| !found.byzantine.contains(p) && now[p.index()] != round.after[p.index()])
@@ -259,14 +207,14 @@ pub(crate) fn extend_extended(
         }
     }
     match found.stuck.as_ref().and_then(|(p, _)| stopping(model, run, *p)) {
-        Some(choices) => append_extended(model, run, Some(choices)),
+        Some(choices) => append(model, run, Some(choices)),
         None => Ok(()),
     }
 }
 
 /// A next round within the assumptions in which a process is stuck. The checker's run ends before
 /// it, and names only the process.
-fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<ExtendedChoices> {
+fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<Choices> {
     let (state, machine) = (&run.frames().last()?.state, run.machine(model));
     let (n, or_none) = (state.now.len(), |values: Vec<Datum>| {
         [None].into_iter().chain(values.into_iter().map(Some)).collect::<Vec<_>>()
@@ -289,7 +237,7 @@ fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<ExtendedChoices> {
             .iter()
             .filter_map(|q| Some((*q, forgery.clone()?)))
             .collect();
-        Given { heard, forged, coin, request: request.clone(), ties: vec![] }
+        Given { heard, forged, coin, request: request.clone(), ..Given::default() }
     };
     let draws = forgeries.iter().flat_map(|forgery| {
         requests.iter().flat_map(move |request| coins.iter().map(move |c| (*c, request, forgery)))
@@ -306,8 +254,7 @@ fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<ExtendedChoices> {
     });
     let rounds =
         disturbances(machine.algorithm(), run, p).into_iter().flat_map(|(late, restarts)| {
-            rounds.clone().map(move |given: Vec<Given>| {
-                let mut given = Vec::from_iter(given.into_iter().map(ExtendedGiven::from));
+            rounds.clone().map(move |mut given: Vec<Given>| {
                 given[p.index()].late = late.clone();
                 given[p.index()].restarts = restarts;
                 given
@@ -315,10 +262,10 @@ fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<ExtendedChoices> {
         });
     rounds.take(MAX_ATTEMPTS).find_map(|given| {
         let (mut choices, frame) =
-            choices_extended(model, run, &given).filter(|(_, frame)| !frame.is_outside())?;
+            choices(model, run, &given).filter(|(_, frame)| !frame.is_outside())?;
         let round = frame.round.as_ref()?;
         if !round.is_stuck {
-            choices.base.pick(
+            choices.pick(
                 p,
                 &round
                     .outcomes(machine, state, p)
@@ -335,7 +282,7 @@ fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<ExtendedChoices> {
 /// restart. The smallest sets come first.
 fn disturbances(algorithm: &Algorithm, run: &Run, p: Pid) -> Vec<(Map<Pid, Datum>, bool)> {
     let mut sets = vec![Map::new()];
-    for from in Pid::all(run.extended().setup.n) {
+    for from in Pid::all(run.scenario().setup.n) {
         let without = sets.clone();
         for (_, message) in earlier_messages(algorithm, run.frames(), (from, p), MAX_LATE_SETS) {
             sets.extend(without.iter().cloned().map(|mut set| {
@@ -395,18 +342,9 @@ fn starting(state: &SystemData, inputs: &[Datum]) -> Setup {
     }
 }
 
-/// The run of a counterexample that the checker has found from the initial states. Late messages
-/// and restarts are an error: they need [`counterexample_extended`].
+/// The run of a counterexample that the checker has found from the initial states, on the
+/// [extended](Model::extended) machine for `max_late`.
 pub fn counterexample(
-    model: &Model<'_>,
-    subject: &Subject,
-    found: &Counterexample,
-) -> Result<Run, ConversionError> {
-    plain(counterexample_extended(model, subject, found, None)?)
-}
-
-/// The same for a counterexample on the [extended](Model::extended) machine for `max_late`.
-pub fn counterexample_extended(
     model: &Model<'_>,
     subject: &Subject,
     found: &Counterexample,
@@ -421,7 +359,7 @@ pub fn counterexample_extended(
         faulty: found.byzantine.iter().copied().collect(),
         ..Setup::default()
     };
-    let machine = model.machine_extended(&setup, max_late);
+    let machine = model.machine(&setup, max_late);
     if schedule::is_scheduled(machine.algorithm()) {
         let phases = 0..=found.rounds.len() / machine.algorithm().rounds.len();
         let coordinator = |phase| {
@@ -431,24 +369,14 @@ pub fn counterexample_extended(
     }
 
     let late = LateSetup { bound: max_late, ..LateSetup::default() };
-    let mut run = begin_extended(model, subject, setup, late)?;
-    extend_extended(model, &mut run, found)?;
+    let mut run = begin_with_late(model, subject, setup, late)?;
+    extend(model, &mut run, found)?;
     Ok(run)
 }
 
 /// The run of a counterexample to induction. If `is_initial`, its state is the first one of its
-/// inputs. Late messages and restarts are an error: they need [`witness_extended`].
+/// inputs.
 pub fn witness(
-    model: &Model<'_>,
-    subject: &Subject,
-    witness: &Witness,
-    is_initial: bool,
-) -> Result<Run, ConversionError> {
-    plain(witness_extended(model, subject, witness, is_initial)?)
-}
-
-/// The same for a counterexample that may have late messages and restarts.
-pub fn witness_extended(
     model: &Model<'_>,
     subject: &Subject,
     witness: &Witness,
@@ -469,14 +397,13 @@ pub fn witness_extended(
     let mut run = if is_initial {
         begin(model, subject, starting(state, &witness.inputs))?
     } else {
-        let sent = hidden_messages(model.machine(&Setup::default()).algorithm(), state);
+        let sent = hidden_messages(model.machine(&Setup::default(), None).algorithm(), state);
         let setup = Setup { coordinators, ..assuming(state) };
-        begin_extended(model, subject, setup, LateSetup { bound: None, sent })?
+        begin_with_late(model, subject, setup, LateSetup { bound: None, sent })?
     };
     if !witness.round.is_empty() {
-        let choices =
-            choices_extended(model, &run, &unpacked(model, state.round, witness.round.clone()));
-        append_extended(model, &mut run, choices.map(|(choices, _)| choices))?;
+        let choices = choices(model, &run, &unpacked(model, state.round, witness.round.clone()));
+        append(model, &mut run, choices.map(|(choices, _)| choices))?;
     }
     Ok(run)
 }

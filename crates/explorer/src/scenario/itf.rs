@@ -17,9 +17,9 @@ use serde_json::{Map, Value, json};
 
 /// The trace: the first state, and the state after each round that has a result.
 pub fn trace(model: &Model<'_>, run: &Run) -> String {
-    let (algorithm, subject) = (model.algorithm(), &run.extended().subject);
+    let (algorithm, subject) = (model.algorithm(), &run.scenario().subject);
     let is_extended = Extension::of(run.machine(model).algorithm()).is_some();
-    let setup = &run.extended().setup;
+    let setup = &run.scenario().setup;
     let correct = Pid::all(setup.n).filter(|p| !setup.faulty.contains(p));
     let inputs = map(correct.filter_map(|p| Some((process(p), value(&run.input(model, p)?)))));
     let states: Vec<Map<String, Value>> = run

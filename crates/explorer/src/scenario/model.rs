@@ -134,12 +134,7 @@ impl<'a> Model<'a> {
 
     /// The machine of a run: the [extended](Model::extended) one. Its parameters have a schedule if
     /// the adversary chooses coordinators, and no function is native.
-    pub fn machine(&self, setup: &Setup) -> &dyn Machine {
-        self.machine_extended(setup, None)
-    }
-
-    /// The same for a run that may bound its late messages.
-    pub(crate) fn machine_extended(&self, setup: &Setup, max_late: Option<u8>) -> &dyn Machine {
+    pub(crate) fn machine(&self, setup: &Setup, max_late: Option<u8>) -> &dyn Machine {
         // If the extension is refused, the run has no first state, so nothing is evaluated.
         let Ok(extended) = self.extended(max_late) else { return self.plain() };
 

@@ -111,7 +111,7 @@ impl Recorded<'_> {
             heard,
             coin: coin == Some(true),
             request,
-            ties: vec![],
+            ..Given::default()
         })
     }
 
@@ -187,7 +187,7 @@ pub fn recordings(model: &Model<'_>, run: &Run) -> Result<Vec<(Pid, String)>, Co
     let refused =
         |why: &str| ConversionError(format!("the run cannot be written as recordings: {why}"));
     let (setup, first) = (
-        &run.extended().setup,
+        &run.scenario().setup,
         run.frames().first().ok_or_else(|| refused("it has no first state"))?,
     );
     let rounds = || {
@@ -211,7 +211,7 @@ pub fn recordings(model: &Model<'_>, run: &Run) -> Result<Vec<(Pid, String)>, Co
         return Err(refused("a message is late, and real processes drop such messages"));
     } else if rounds().any(|(_, round)| !round.restarted().is_empty()) {
         return Err(refused("it has a `restart`, and real processes keep their whole state"));
-    } else if run.extended().rounds.iter().any(|choices| !choices.base.picks.is_empty()) {
+    } else if run.scenario().rounds.iter().any(|choices| !choices.picks.is_empty()) {
         return Err(refused("it has a `pick`, and real processes resolve ties in their own way"));
     }
     let recording = |id: Pid| -> Result<(Pid, String), Stuck> {

@@ -3,11 +3,10 @@
 //! An edit evaluates only the rounds from the first changed one on. Example: appending round 200
 //! evaluates one round.
 
-use super::extended::{ExtendedChoices, ExtendedScenario};
 use super::findings::{Finding, Kind, Role, function, role};
 use super::model::{Model, fields, value};
-use super::start::start_extended;
-use super::step::{Frame, step_extended};
+use super::start::start;
+use super::step::{Frame, step};
 use super::text::address;
 use super::{Choices, Expectation, Scenario, Subject};
 use crate::Verdict;
@@ -17,16 +16,10 @@ use heardof_core::ir::SpecKind;
 use heardof_core::machine::{self, Machine};
 use heardof_core::{Datum, Pid};
 use std::collections::BTreeSet;
-use std::sync::OnceLock;
-
-/// Why the functions that return a [`Scenario`] cannot fail.
-const IS_PLAIN: &str = "a run with late messages or restarts is read as an `ExtendedScenario`";
 
 #[derive(Clone)]
 pub struct Run {
-    scenario: ExtendedScenario,
-    /// Its plain form, from the first use until the next edit.
-    plain: OnceLock<Scenario>,
+    scenario: Scenario,
     /// The start, then one for each round up to the first that is stuck. Without a first state, the
     /// reason.
     frames: Result<Vec<Frame>, Finding>,
@@ -47,35 +40,14 @@ pub struct Report {
 
 impl Run {
     pub fn new(model: &Model<'_>, scenario: Scenario) -> Run {
-        Run::new_extended(model, scenario.into())
-    }
-
-    /// The run of a scenario that may have late messages and restarts.
-    pub fn new_extended(model: &Model<'_>, scenario: ExtendedScenario) -> Run {
-        let frames =
-            start_extended(model, &scenario.setup, &scenario.late).map(|first| vec![first]);
-        let mut run = Run { scenario, plain: OnceLock::new(), frames };
+        let frames = start(model, &scenario.setup, &scenario.late).map(|first| vec![first]);
+        let mut run = Run { scenario, frames };
         run.evaluate(model, 0);
         run
     }
 
-    /// Its scenario in the plain form.
-    ///
-    /// # Panics
-    /// If it has late messages or restarts. Only [`Run::allow_late_messages`] and the functions
-    /// with the suffix `_extended` give such a run, which is read with [`Run::extended`].
     pub fn scenario(&self) -> &Scenario {
-        self.plain.get_or_init(|| self.scenario.to_plain().expect(IS_PLAIN))
-    }
-
-    /// Its scenario, with the late messages and restarts.
-    pub fn extended(&self) -> &ExtendedScenario {
         &self.scenario
-    }
-
-    fn scenario_mut(&mut self) -> &mut ExtendedScenario {
-        self.plain.take();
-        &mut self.scenario
     }
 
     /// Frame k is the state after k rounds.
@@ -91,13 +63,13 @@ impl Run {
     }
 
     pub fn machine<'m>(&self, model: &'m Model<'_>) -> &'m dyn Machine {
-        model.machine_extended(&self.scenario.setup, self.scenario.late.bound)
+        model.machine(&self.scenario.setup, self.scenario.late.bound)
     }
 
     /// Makes it a run of `subject`. Returns the name of the algorithm that it was written for, if
     /// that is another.
     pub fn rename(&mut self, subject: &Subject) -> Option<String> {
-        Some(std::mem::replace(&mut self.scenario_mut().subject, subject.clone()).algorithm)
+        Some(std::mem::replace(&mut self.scenario.subject, subject.clone()).algorithm)
             .filter(|other| *other != subject.algorithm)
     }
 
@@ -105,17 +77,17 @@ impl Run {
     pub fn allow_late_messages(&mut self, model: &Model<'_>, count: u8) {
         let mut scenario = self.scenario.clone();
         scenario.late.bound = Some(count);
-        self.replace_extended(model, scenario);
+        self.replace(model, scenario);
     }
 
     /// Makes the run of a violation of liveness expect that claim at its end, and repeat its loop.
     pub fn expect_liveness(&mut self, model: &Model<'_>, violation: &heardof_check::Violation) {
         let mut scenario = self.scenario.clone();
         let last = scenario.rounds.last_mut();
-        let expected = last.map_or(&mut scenario.setup.expected, |last| &mut last.base.expected);
+        let expected = last.map_or(&mut scenario.setup.expected, |last| &mut last.expected);
         expected.push(Expectation::Holds(violation.property.clone()));
         scenario.loop_from = violation.loop_start();
-        self.replace_extended(model, scenario);
+        self.replace(model, scenario);
     }
 
     /// The frame to which the last one returns. An edit may have opened the loop of the scenario.
@@ -129,13 +101,8 @@ impl Run {
 
     /// Changes to another scenario of the same model.
     pub fn replace(&mut self, model: &Model<'_>, scenario: Scenario) {
-        self.replace_extended(model, scenario.into());
-    }
-
-    /// The same for a scenario that may have late messages and restarts.
-    pub fn replace_extended(&mut self, model: &Model<'_>, scenario: ExtendedScenario) {
         if scenario.setup != self.scenario.setup || scenario.late != self.scenario.late {
-            *self = Run::new_extended(model, scenario);
+            *self = Run::new(model, scenario);
             return;
         }
         let common = self
@@ -145,23 +112,14 @@ impl Run {
             .zip(&scenario.rounds)
             .take_while(|(old, new)| old == new)
             .count();
-        *self.scenario_mut() = scenario;
+        self.scenario = scenario;
         self.evaluate(model, common);
     }
 
     /// Replaces the choices of the round with this index, or appends a round. Later rounds keep
     /// their choices.
     pub fn set(&mut self, model: &Model<'_>, index: usize, choices: Choices) {
-        self.set_extended(model, index, choices.into());
-    }
-
-    pub(crate) fn set_extended(
-        &mut self,
-        model: &Model<'_>,
-        index: usize,
-        choices: ExtendedChoices,
-    ) {
-        let rounds = &mut self.scenario_mut().rounds;
+        let rounds = &mut self.scenario.rounds;
         match rounds.get_mut(index) {
             Some(known) => *known = choices,
             None => rounds.push(choices),
@@ -171,23 +129,14 @@ impl Run {
 
     /// Keeps the first `rounds` rounds.
     pub fn truncate(&mut self, rounds: usize) {
-        self.scenario_mut().rounds.truncate(rounds);
+        self.scenario.rounds.truncate(rounds);
         self.frames.iter_mut().for_each(|frames| frames.truncate(rounds + 1));
     }
 
     /// The frame that `choices` would give after the first `index` rounds.
     pub fn attempt(&self, model: &Model<'_>, index: usize, choices: &Choices) -> Option<Frame> {
-        self.attempt_extended(model, index, &choices.clone().into())
-    }
-
-    pub(crate) fn attempt_extended(
-        &self,
-        model: &Model<'_>,
-        index: usize,
-        choices: &ExtendedChoices,
-    ) -> Option<Frame> {
         let earlier = self.frames().get(..=index).filter(|all| !all[index].is_stuck())?;
-        Some(step_extended(model, self.machine(model), earlier, choices))
+        Some(step(model, self.machine(model), earlier, choices))
     }
 
     /// Computes the frames after the first `unchanged` rounds.
@@ -199,14 +148,14 @@ impl Run {
             if frames.last().is_some_and(Frame::is_stuck) {
                 break;
             }
-            frames.push(step_extended(model, machine, frames, choices));
+            frames.push(step(model, machine, frames, choices));
         }
     }
 
     fn expected(&self, frame: usize) -> &[Expectation] {
-        frame.checked_sub(1).map_or(&self.scenario.setup.expected, |round| {
-            &self.scenario.rounds[round].base.expected
-        })
+        frame
+            .checked_sub(1)
+            .map_or(&self.scenario.setup.expected, |round| &self.scenario.rounds[round].expected)
     }
 
     fn is_evaluated(&self, spec: usize) -> bool {
@@ -333,15 +282,7 @@ impl Run {
 
     /// The scenario as a regression test. It expects the properties and the violated claims to
     /// hold. If nothing is violated, it also expects the outputs at the end.
-    ///
-    /// # Panics
-    /// Where [`Run::scenario`] does.
     pub fn as_test(&self, model: &Model<'_>) -> Scenario {
-        self.as_test_extended(model).to_plain().expect(IS_PLAIN)
-    }
-
-    /// The same for a run that may have late messages and restarts.
-    pub fn as_test_extended(&self, model: &Model<'_>) -> ExtendedScenario {
         let (mut scenario, report, algorithm) =
             (self.scenario.clone(), self.report(model), self.machine(model).algorithm());
         let is_violated = |name: &String| {
@@ -366,7 +307,6 @@ impl Run {
         let last = scenario
             .rounds
             .last_mut()
-            .map(|last| &mut last.base)
             .filter(|last| last.expected.is_empty())
             .zip(self.frames().last());
         if let Some((choices, Frame { state, .. })) =

@@ -267,8 +267,12 @@ impl<'a> Shrinker<'a> {
     fn admits(&self, trace: &Trace, k: usize) -> bool {
         let earlier = k.checked_sub(1).map(|previous| &trace.sets[previous]);
         let reached = Reached::Round { before: &trace.systems[k], heard: &trace.sets[k], earlier };
-        let (_, findings) =
-            Point { state: Some(&trace.systems[k + 1]), reached }.judge(self.machine, &[]);
+        let (_, findings) = Point { state: Some(&trace.systems[k + 1]), reached }.judge(
+            self.machine,
+            &[],
+            None,
+            None,
+        );
 
         let is_last = k + 1 == trace.sets.len();
         let ends_run = |finding: &Finding| match self.goal {

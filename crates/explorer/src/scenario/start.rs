@@ -3,12 +3,11 @@
 //! Example: Tendermint starts with n = 4, because three processes tolerate no faulty member.
 
 use super::adversary::{having_sent, unchecked_claims, with_hidden_fields};
-use super::extended::{LateSetup, Sent};
 use super::findings::{Finding, Kind, Point, Reached};
 use super::model::{Model, value};
 use super::step::Frame;
 use super::text::sent_statement;
-use super::{MAX_PROCESSES, Origin, Setup};
+use super::{LateSetup, MAX_PROCESSES, Origin, Sent, Setup};
 use heardof_core::datum::leak_names;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, schedule};
@@ -29,21 +28,12 @@ const DRAWS: usize = 1000;
 const MAX_VALUES: u128 = 4096;
 
 /// The frame before the first round, or why there is none.
-pub fn start(model: &Model<'_>, setup: &Setup) -> Result<Frame, Finding> {
-    start_extended(model, setup, &LateSetup::default())
-}
-
-/// The same for a run that may have late messages.
-pub(super) fn start_extended(
-    model: &Model<'_>,
-    setup: &Setup,
-    late: &LateSetup,
-) -> Result<Frame, Finding> {
+pub(super) fn start(model: &Model<'_>, setup: &Setup, late: &LateSetup) -> Result<Frame, Finding> {
     if let Err(refusal) = model.extended(late.bound) {
         return Err(Finding::new(Kind::Inapplicable, refusal.to_string()));
     }
 
-    let machine = model.machine_extended(setup, late.bound);
+    let machine = model.machine(setup, late.bound);
     let given = parameters(model, setup)?;
     let faults = model.plain().faults(&given).map_err(|why| Finding::stuck("`faults`", &why))?;
     let tolerated =
@@ -86,7 +76,7 @@ pub(super) fn start_extended(
     }
     let reached = if setup.origin.is_some() { Reached::Assumed } else { Reached::Initially };
     let (values, mut findings) =
-        Point { state: Some(&state), reached }.judge(machine, &setup.expected);
+        Point { state: Some(&state), reached }.judge(machine, &setup.expected, None, None);
     let unchecked = unchecked_claims(model.algorithm(), machine.algorithm());
     findings.extend(unchecked.map(|text| Finding::new(Kind::Note, text)));
     findings.sort_by_key(|finding| finding.kind);
@@ -318,7 +308,9 @@ fn with_inputs(model: &Model<'_>, n: usize, parameters: &Datum) -> Option<Setup>
         let (frequent, odds) = (chance.below(values.len() as u64), 1 + chance.below(n as u64));
         (0..n).map(|_| if chance.below(odds) == 0 { chance.below(values.len() as u64) } else { frequent } as usize).collect()
     };
-    let is_assumed = |setup: &Setup| start(model, setup).is_ok_and(|frame| !frame.is_outside());
+    let is_assumed = |setup: &Setup| {
+        start(model, setup, &LateSetup::default()).is_ok_and(|frame| !frame.is_outside())
+    };
     let different = setup((0..n).collect());
     // `#[initial]` may also ask for as many faulty members as the algorithm tolerates.
     let tolerated = if let Ok(Faults::Byzantine { at_most }) = model.plain().faults(parameters) {

@@ -8,7 +8,6 @@ mod disturbances;
 
 pub(crate) use disturbances::{earlier_messages, last_sent};
 
-use super::extended::ExtendedChoices;
 use super::findings::{Finding, Kind, Point, Reached, Values};
 use super::model::{Model, value};
 use super::text::{link_statement, pick_statement};
@@ -158,24 +157,13 @@ impl Round {
 }
 
 /// The frame after one more round. A choice that does not apply is reported and left out, so the
-/// result is always a step of the machine.
-pub fn step(
-    model: &Model<'_>,
-    machine: &dyn Machine,
-    previous: &Frame,
-    choices: &Choices,
-) -> Frame {
-    step_extended(model, machine, std::slice::from_ref(previous), &choices.clone().into())
-}
-
-/// The same after `frames`, which have to begin with the start if a message is late.
-pub(super) fn step_extended(
+/// result is always a step of the machine. `frames` are the run so far, from its start.
+pub(super) fn step(
     model: &Model<'_>,
     machine: &dyn Machine,
     frames: &[Frame],
-    extended: &ExtendedChoices,
+    choices: &Choices,
 ) -> Frame {
-    let choices = &extended.base;
     let previous = frames.last().expect("a run has a first frame");
     let (before, n) = (&previous.state, previous.state.now.len());
     model.evaluated.update(|rounds| rounds + 1);
@@ -209,7 +197,7 @@ pub(super) fn step_extended(
         extension: Extension::of(machine.algorithm()),
         frames,
         before,
-        choices: extended,
+        choices,
         requests: vec![None; n],
         late: BTreeMap::new(),
         restarted: Set::new(),
@@ -217,7 +205,7 @@ pub(super) fn step_extended(
         findings: vec![],
     };
     let now = step.execute();
-    let calm = Ok(step.late.is_empty() && step.restarted.is_empty());
+    let calm = Some(step.late.is_empty() && step.restarted.is_empty());
     let Step { round, mut findings, .. } = step;
     let kernel = before
         .kernel
@@ -232,8 +220,12 @@ pub(super) fn step_extended(
         let run = frames.iter().map(Frame::point).chain([(&state, Some(round.taken()))]);
         clients.judge(machine, &Vec::from_iter(run))
     });
-    let (values, judged) = Point { state: (!round.is_stuck).then_some(&state), reached }
-        .judge_extended(machine, &choices.expected, &calm, linearizable);
+    let (values, judged) = Point { state: (!round.is_stuck).then_some(&state), reached }.judge(
+        machine,
+        &choices.expected,
+        calm,
+        linearizable,
+    );
     findings.extend(judged);
     findings.sort_by_key(|finding| finding.kind);
     Frame { state, round: Some(round), values, findings }
@@ -246,7 +238,7 @@ struct Step<'a> {
     /// The run so far.
     frames: &'a [Frame],
     before: &'a SystemData,
-    choices: &'a ExtendedChoices,
+    choices: &'a Choices,
     /// The requests of the application.
     requests: Vec<Option<Datum>>,
     /// By sender and receiver: the messages that arrive in place of the current ones.
@@ -321,7 +313,7 @@ impl Step<'_> {
     }
 
     fn crash_and_recover(&mut self) {
-        for (p, transition) in &self.choices.base.transitions {
+        for (p, transition) in &self.choices.transitions {
             let statement = format!("{transition} {p}");
             match (transition, self.round.crashed.contains(p)) {
                 _ if !self.round.sets.active.contains(p) => {
@@ -338,7 +330,7 @@ impl Step<'_> {
     }
 
     fn read_requests(&mut self) {
-        for (p, text) in &self.choices.base.requests {
+        for (p, text) in &self.choices.requests {
             let is_read = self.model.reads_request(self.before.round);
             let request = if is_read {
                 value(text, &self.model.algorithm().request, self.n())
@@ -366,7 +358,7 @@ impl Step<'_> {
     /// Fills the mailbox and the heard-of sets of `to`.
     fn deliver(&mut self, to: Pid, faults: Faults) {
         for from in Pid::all(self.n()) {
-            let forged = match self.choices.base.links.get(&(from, to)) {
+            let forged = match self.choices.links.get(&(from, to)) {
                 _ if self.round.crashed_end(self.model, from, to).is_some() => continue,
                 Some(Link::Lost | Link::Cut) => continue,
                 Some(link @ Link::Forged(text)) => {
@@ -376,7 +368,7 @@ impl Step<'_> {
                         .map_err(|why| self.findings.push(inapplicable(why)))
                         .ok()
                 }
-                None => None,
+                Some(Link::Late(_)) | None => None,
             };
             let sent = self.arriving(from, to);
             let is_safe =
@@ -426,7 +418,7 @@ impl Step<'_> {
     fn update(&mut self, p: Pid) -> Option<Datum> {
         let round = self.round.plain(self.machine, self.before);
         let mut act = self.round.act(p);
-        act.ties = self.choices.base.picks.get(&p).cloned().unwrap_or_default();
+        act.ties = self.choices.picks.get(&p).cloned().unwrap_or_default();
         let (mailbox, at) = (&self.round.mailboxes[p.index()], round.moment(p, &act));
 
         // A file may have a native `ready`, which no state depends on.
@@ -441,7 +433,7 @@ impl Step<'_> {
 
     /// Reports the choices that the round has not consumed.
     fn report_unused(&mut self) {
-        let (choices, active) = (&self.choices.base, self.round.sets.active.clone());
+        let (choices, active) = (self.choices, self.round.sets.active.clone());
         for ((from, to), link) in &choices.links {
             match link {
                 Link::Lost if self.round.sent(*from, *to).is_none() => {

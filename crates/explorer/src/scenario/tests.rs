@@ -1,6 +1,4 @@
-use super::model::Model;
-use super::run::Run;
-use super::text::{parse, parse_extended, print, print_extended};
+use super::text::{parse, print};
 use heardof_algorithms::OneThirdRule;
 use heardof_core::machine::{Machine, Native};
 
@@ -11,7 +9,7 @@ fn machine() -> Native<OneThirdRule<u8>> {
 }
 
 #[test]
-fn only_a_text_without_disturbances_is_a_plain_scenario() {
+fn a_scenario_is_written_in_the_oldest_version_that_has_its_statements() {
     let machine = machine();
     let algorithm = machine.algorithm();
     for (version, statements) in [
@@ -27,23 +25,7 @@ fn only_a_text_without_disturbances_is_a_plain_scenario() {
         ),
     ] {
         let text = format!("heardof scenario {version}\n{SETUP}{statements}");
-        let extended = parse_extended(&text, algorithm).expect("it is well-formed");
-        assert_eq!(print_extended(&extended, algorithm), text);
-
-        let plain = parse(&text, algorithm).ok().map(|plain| print(&plain, algorithm));
-        assert_eq!(plain, (version < 3).then_some(text));
+        let scenario = parse(&text, algorithm).expect("it is well-formed");
+        assert_eq!(print(&scenario, algorithm), text);
     }
-}
-
-#[test]
-#[should_panic(expected = "late messages or restarts")]
-fn a_run_that_gets_late_messages_has_no_plain_scenario() {
-    let machine = machine();
-    let model = Model::of(&machine);
-    let scenario = parse(&format!("heardof scenario 1\n{SETUP}"), model.algorithm());
-    let mut run = Run::new(&model, scenario.expect("it is well-formed"));
-    assert_eq!(run.scenario().setup.n, 2);
-
-    run.allow_late_messages(&model, 1);
-    run.scenario();
 }

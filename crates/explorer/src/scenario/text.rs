@@ -4,10 +4,9 @@
 //! phase. Example: with two rounds per phase, `phase 3 Vote` may be round 7. If a phase has several
 //! rounds of one type, the second is `phase 3 Vote 2`.
 
-use super::extended::{Earlier, ExtendedChoices, ExtendedLink, ExtendedScenario, Sent};
 use super::{
-    Choices, Expectation, Link, MAX_BYTES, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario, Setup,
-    Subject, Transition,
+    Choices, Earlier, Expectation, LateSetup, Link, MAX_BYTES, MAX_PROCESSES, MAX_ROUNDS, Origin,
+    Scenario, Sent, Setup, Subject, Transition,
 };
 use heardof_check::scope::counted;
 use heardof_core::Pid;
@@ -15,7 +14,6 @@ use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::has_late_messages;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::ops::Range;
 
 /// Each statement, with an example.
 const STATEMENTS: [(&str, &str); 26] = [
@@ -141,22 +139,12 @@ pub fn subject(text: &str) -> Result<Subject, Malformed> {
     body(text).map(|(subject, _)| subject)
 }
 
-/// Reads a scenario with the rounds of `algorithm`. Values are read when it runs. Late messages
-/// and restarts are an error: they need [`parse_extended`].
+/// Reads a scenario with the rounds of `algorithm`. Values are read when it runs.
 pub fn parse(text: &str, algorithm: &Algorithm) -> Result<Scenario, Malformed> {
-    parse_extended(text, algorithm)?.to_plain().ok_or_else(|| {
-        Malformed::whole(
-            "the scenario has late messages or restarts, and this program reads version 1 or 2",
-        )
-    })
-}
-
-/// The same for a scenario that may have late messages and restarts.
-pub fn parse_extended(text: &str, algorithm: &Algorithm) -> Result<ExtendedScenario, Malformed> {
     let (subject, lines) = body(text)?;
     let mut parser = Parser {
         algorithm,
-        scenario: ExtendedScenario { subject, ..ExtendedScenario::default() },
+        scenario: Scenario { subject, ..Scenario::default() },
         round: None,
         listed: BTreeSet::new(),
     };
@@ -169,7 +157,7 @@ pub fn parse_extended(text: &str, algorithm: &Algorithm) -> Result<ExtendedScena
 
     // Without `allow`, an algorithm that declares no late messages gets those that are listed.
     let mut scenario = parser.scenario;
-    let listed: usize = scenario.rounds.iter().map(|round| round.late.len()).sum();
+    let listed: usize = scenario.rounds.iter().map(|round| round.late().count()).sum();
     if listed > 0 && scenario.late.bound.is_none() && !has_late_messages(algorithm) {
         let problem = format!(
             "a scenario has at most {} late messages, unless the algorithm declares `LATE_MESSAGES`",
@@ -187,7 +175,7 @@ fn shown(text: &str) -> String {
 
 struct Parser<'a> {
     algorithm: &'a Algorithm,
-    scenario: ExtendedScenario,
+    scenario: Scenario,
     /// The index of the round whose statements are being read.
     round: Option<usize>,
     listed: BTreeSet<usize>,
@@ -299,9 +287,7 @@ impl Parser<'_> {
         if !self.listed.insert(index) {
             return Err("an earlier line lists this round already".into());
         }
-        self.scenario
-            .rounds
-            .resize(self.scenario.rounds.len().max(index + 1), ExtendedChoices::default());
+        self.scenario.rounds.resize(self.scenario.rounds.len().max(index + 1), Choices::default());
         self.round = Some(index);
         Ok(())
     }
@@ -394,22 +380,18 @@ impl Parser<'_> {
         match (words, value) {
             ([keyword, from, "to", to @ ..], _) if !to.is_empty() => {
                 let (to, link) = match (*keyword, to, value) {
-                    ("lose", _, None) => (to, ExtendedLink::Base(Link::Lost)),
-                    ("cut", _, None) => (to, ExtendedLink::CUT),
-                    ("forge", _, Some(value)) => {
-                        (to, ExtendedLink::Base(Link::Forged(value.into())))
-                    }
+                    ("lose", _, None) => (to, Link::Lost),
+                    ("cut", _, None) => (to, Link::Cut),
+                    ("forge", _, Some(value)) => (to, Link::Forged(value.into())),
                     ("late", [to @ .., "from", "phase", phase], None) if !to.is_empty() => {
-                        (to, ExtendedLink::Late(Earlier::Phase(number(phase)?)))
+                        (to, Link::Late(Earlier::Phase(number(phase)?)))
                     }
-                    ("late", _, Some(value)) => {
-                        (to, ExtendedLink::Late(Earlier::Message(value.into())))
-                    }
+                    ("late", _, Some(value)) => (to, Link::Late(Earlier::Message(value.into()))),
                     _ => return Ok(false),
                 };
                 let from = self.process(from)?;
                 for to in self.processes(to)? {
-                    if choices.set_link((from, to), link.clone()).is_some() {
+                    if choices.links.insert((from, to), link.clone()).is_some() {
                         return Err(REPEATED.into());
                     }
                 }
@@ -420,8 +402,8 @@ impl Parser<'_> {
                     .into_iter()
                     .flat_map(|p| Choices::links_of(p, self.scenario.setup.n))
                 {
-                    let previous = choices.set_link(link, ExtendedLink::CUT);
-                    if previous.is_some_and(|previous| previous != ExtendedLink::CUT) {
+                    let previous = choices.links.insert(link, Link::Cut);
+                    if previous.is_some_and(|previous| previous != Link::Cut) {
                         return Err(REPEATED.into());
                     }
                 }
@@ -430,7 +412,7 @@ impl Parser<'_> {
                 let transition =
                     if *keyword == "crash" { Transition::Crash } else { Transition::Recover };
                 for p in self.processes(all)? {
-                    once(&mut choices.base.transitions, p, transition)?;
+                    once(&mut choices.transitions, p, transition)?;
                 }
             }
             (["restart", all @ ..], None) if !all.is_empty() => {
@@ -442,16 +424,16 @@ impl Parser<'_> {
             }
             (["coin", all @ ..], Some(side @ ("true" | "false"))) if !all.is_empty() => {
                 let all = self.processes(all)?;
-                if !all.is_disjoint(&choices.base.coins) {
+                if !all.is_disjoint(&choices.coins) {
                     return Err(REPEATED.into());
                 }
-                choices.base.coins.extend(all.into_iter().filter(|_| side == "true"));
+                choices.coins.extend(all.into_iter().filter(|_| side == "true"));
             }
             (["request", p], Some(value)) => {
-                once(&mut choices.base.requests, self.process(p)?, value.into())?
+                once(&mut choices.requests, self.process(p)?, value.into())?
             }
-            (["pick", p], Some(script)) if !choices.base.picks.contains_key(&self.process(p)?) => {
-                choices.base.pick(
+            (["pick", p], Some(script)) if !choices.picks.contains_key(&self.process(p)?) => {
+                choices.pick(
                     self.process(p)?,
                     &script.split_whitespace().map(number).collect::<Result<Vec<_>, _>>()?,
                 );
@@ -486,7 +468,7 @@ impl Parser<'_> {
         };
         self.round
             .map_or(&mut self.scenario.setup.expected, |round| {
-                &mut self.scenario.rounds[round].base.expected
+                &mut self.scenario.rounds[round].expected
             })
             .extend(expected);
         Ok(true)
@@ -549,6 +531,7 @@ pub fn link_statement(from: Pid, to: &[Pid], link: &Link) -> String {
         Link::Lost => format!("lose {from} to {}", listed(to)),
         Link::Cut => format!("cut {from} to {}", listed(to)),
         Link::Forged(message) => format!("forge {from} to {} = {message}", listed(to)),
+        Link::Late(earlier) => late_statement(from, to, earlier),
     }
 }
 
@@ -572,12 +555,15 @@ pub fn pick_statement(p: Pid, script: &[usize]) -> String {
 
 /// The oldest version of the format that has all statements of `scenario`, so that as many releases
 /// as possible can read it. Version 2 adds crashes, 3 late messages and restarts, and 4 a loop.
-fn version(scenario: &ExtendedScenario) -> u32 {
+fn version(scenario: &Scenario) -> u32 {
+    let is_disturbed =
+        |round: &Choices| round.late().next().is_some() || !round.restarts.is_empty();
+
     if scenario.loop_from.is_some() {
         4
-    } else if !scenario.is_plain() {
+    } else if scenario.late != LateSetup::default() || scenario.rounds.iter().any(is_disturbed) {
         3
-    } else if scenario.rounds.iter().any(|round| !round.base.transitions.is_empty()) {
+    } else if scenario.rounds.iter().any(|round| !round.transitions.is_empty()) {
         2
     } else {
         1
@@ -585,12 +571,8 @@ fn version(scenario: &ExtendedScenario) -> u32 {
 }
 
 /// The lines before the first round.
-pub fn head(scenario: &Scenario, algorithm: &Algorithm) -> String {
-    head_extended(&scenario.clone().into(), algorithm)
-}
-
-pub(crate) fn head_extended(scenario: &ExtendedScenario, algorithm: &Algorithm) -> String {
-    let ExtendedScenario { subject, setup, late, always, .. } = scenario;
+pub(crate) fn head(scenario: &Scenario, algorithm: &Algorithm) -> String {
+    let Scenario { subject, setup, late, always, .. } = scenario;
     let Setup { n, parameters, inputs, faulty, coordinators, origin, expected } = setup;
     let file = subject
         .file
@@ -623,31 +605,12 @@ pub(crate) fn head_extended(scenario: &ExtendedScenario, algorithm: &Algorithm) 
 }
 
 /// The lines of the round with this index. A round without choices has none, unless it is the last.
-pub fn section(scenario: &Scenario, algorithm: &Algorithm, index: usize) -> String {
-    let choices = scenario.rounds[index].clone().into();
-    round_lines(&scenario.setup, algorithm, index..scenario.rounds.len(), &choices)
-}
-
-pub(crate) fn section_extended(
-    scenario: &ExtendedScenario,
-    algorithm: &Algorithm,
-    index: usize,
-) -> String {
-    round_lines(&scenario.setup, algorithm, index..scenario.rounds.len(), &scenario.rounds[index])
-}
-
-/// The section of a round. `remaining` are the indices from that round to the end of the run.
-fn round_lines(
-    setup: &Setup,
-    algorithm: &Algorithm,
-    remaining: Range<usize>,
-    extended: &ExtendedChoices,
-) -> String {
-    if *extended == ExtendedChoices::default() && remaining.len() > 1 {
+pub(crate) fn section(scenario: &Scenario, algorithm: &Algorithm, index: usize) -> String {
+    let (setup, choices) = (&scenario.setup, &scenario.rounds[index]);
+    if *choices == Choices::default() && index + 1 < scenario.rounds.len() {
         return String::new();
     }
 
-    let ExtendedChoices { base: choices, restarts, .. } = extended;
     let n = setup.n;
     let mut lines: Vec<String> =
         choices.requests.iter().map(|(p, value)| format!("request {p} = {value}")).collect();
@@ -657,40 +620,34 @@ fn round_lines(
     lines.extend(choices.transitions.iter().map(|(p, transition)| format!("{transition} {p}")));
     let isolated: Vec<Pid> = Pid::all(n).filter(|p| choices.isolates(*p, n)).collect();
     lines.extend((!isolated.is_empty()).then(|| format!("isolate {}", listed(&isolated))));
-    let links = extended.links();
-    let mut groups: Vec<(Pid, &ExtendedLink, Vec<Pid>)> = vec![];
-    for ((from, to), link) in
-        links.iter().filter(|((p, q), _)| p == q || !isolated.contains(p) && !isolated.contains(q))
+    let mut groups: Vec<(Pid, &Link, Vec<Pid>)> = vec![];
+    for ((from, to), link) in choices
+        .links
+        .iter()
+        .filter(|((p, q), _)| p == q || !isolated.contains(p) && !isolated.contains(q))
     {
         match groups.iter_mut().find(|group| (group.0, group.1) == (*from, link)) {
             Some((_, _, receivers)) => receivers.push(*to),
             None => groups.push((*from, link, vec![*to])),
         }
     }
-    lines.extend(groups.iter().map(|(from, link, to)| match link {
-        ExtendedLink::Base(link) => link_statement(*from, to, link),
-        ExtendedLink::Late(earlier) => late_statement(*from, to, earlier),
-    }));
-    lines.extend((!restarts.is_empty()).then(|| format!("restart {}", listed(restarts))));
+    lines.extend(groups.iter().map(|(from, link, to)| link_statement(*from, to, link)));
+    lines.extend(
+        (!choices.restarts.is_empty()).then(|| format!("restart {}", listed(&choices.restarts))),
+    );
     lines.extend(choices.picks.iter().map(|(p, script)| pick_statement(*p, script)));
     lines.extend(choices.expected.iter().map(Expectation::to_string));
     let lines: String = lines.iter().map(|line| format!("  {line}\n")).collect();
-    format!("{}\n{lines}", address(algorithm, setup.first_round() + remaining.start))
+    format!("{}\n{lines}", address(algorithm, setup.first_round() + index))
 }
 
 /// The text of a file.
 pub fn print(scenario: &Scenario, algorithm: &Algorithm) -> String {
-    print_extended(&scenario.clone().into(), algorithm)
-}
-
-/// The same for a scenario that may have late messages and restarts.
-pub fn print_extended(scenario: &ExtendedScenario, algorithm: &Algorithm) -> String {
-    let sections: String = (0..scenario.rounds.len())
-        .map(|index| section_extended(scenario, algorithm, index))
-        .collect();
+    let sections: String =
+        (0..scenario.rounds.len()).map(|index| section(scenario, algorithm, index)).collect();
     format!(
         "{}{}{sections}",
-        head_extended(scenario, algorithm),
+        head(scenario, algorithm),
         if sections.is_empty() { "" } else { "\n" }
     )
 }

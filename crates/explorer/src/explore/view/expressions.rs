@@ -97,7 +97,7 @@ fn table(run: &Run, at: usize, expression: &Expression) -> String {
         out + "</tr>"
     };
 
-    let setup = &run.extended().setup;
+    let setup = &run.scenario().setup;
     let correct = Pid::all(setup.n).filter(|p| !setup.faulty.contains(p));
     let count = if expression.is_per_process() { setup.n } else { 1 };
     format!(

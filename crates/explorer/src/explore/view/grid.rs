@@ -10,11 +10,11 @@ use super::markup::{act, button, field, select, shown, suggestions};
 use crate::explore::action::{Action, RoundEdit, SetupEdit};
 use crate::page::{added, cut, escaped, terse};
 use crate::scenario::Link;
-use crate::scenario::extended::{Earlier, ExtendedChoices};
 use crate::scenario::model::{Model, fields};
 use crate::scenario::run::Run;
 use crate::scenario::start::examples;
 use crate::scenario::step::{Frame, Outcome, Round, earlier_messages};
+use crate::scenario::{Choices, Earlier};
 use heardof_core::ir::adversary::{Extension, visible};
 use heardof_core::ir::schedule;
 use heardof_core::system::SystemData;
@@ -43,7 +43,7 @@ struct Grid<'a> {
     before: &'a SystemData,
     frame: &'a Frame,
     round: &'a Round,
-    choices: &'a ExtendedChoices,
+    choices: &'a Choices,
     /// By sender and receiver: the messages that arrive in place of the current ones.
     late: BTreeMap<(Pid, Pid), Datum>,
     /// Whether the messages of correct processes can be altered.
@@ -67,7 +67,7 @@ pub fn round(model: &Model<'_>, run: &Run, at: usize) -> String {
         before,
         frame,
         round,
-        choices: &run.extended().rounds[at - 1],
+        choices: &run.scenario().rounds[at - 1],
         late: round.late(),
         has_value_faults,
         listed: listed(round),
@@ -196,7 +196,7 @@ impl Grid<'_> {
             );
         }
         let (action, is_isolated) =
-            (act(&RoundEdit::Isolate { p: to.index() }), self.choices.base.isolates(to, n));
+            (act(&RoundEdit::Isolate { p: to.index() }), self.choices.isolates(to, n));
         let key =
             if to.index() < 10 { format!(" data-key=\"{}\"", to.index()) } else { String::new() };
         let cells: String =
@@ -211,10 +211,8 @@ impl Grid<'_> {
     }
 
     fn cell(&self, from: Pid, to: Pid) -> String {
-        let (link, sort) = (
-            self.choices.base.links.get(&(from, to)),
-            &self.model.round(self.before.round).message,
-        );
+        let (link, sort) =
+            (self.choices.links.get(&(from, to)), &self.model.round(self.before.round).message);
         let forged = if let Some(Link::Forged(text)) = link { Some(text) } else { None };
         let forge = RoundEdit::Forge { from: from.index(), to: to.index(), value: String::new() };
         let input = |label: &str| {
@@ -230,11 +228,10 @@ impl Grid<'_> {
         let late = self.late.get(&(from, to));
         let (class, mark, fate) = match link {
             _ if late.is_some() => ("late", "↶", "late"),
-            None => ("heard", "✓", "heard"),
+            None | Some(Link::Late(_)) => ("heard", "✓", "heard"),
             Some(Link::Forged(_)) => ("altered", "≠", "altered"),
             Some(Link::Lost | Link::Cut) => ("lost", "✗", "not heard"),
         };
-        let is_chosen = link.is_some() || self.choices.late.contains_key(&(from, to));
         let (class, text, says) = match late.or(self.round.sent(from, to)) {
             Some(message) => (
                 class.to_string(),
@@ -243,7 +240,7 @@ impl Grid<'_> {
             ),
             None => (
                 format!("{class} empty"),
-                if is_chosen { mark } else { "·" }.to_string(),
+                if link.is_some() { mark } else { "·" }.to_string(),
                 "no message".into(),
             ),
         };
@@ -278,7 +275,8 @@ impl Grid<'_> {
         }
 
         // A scenario may name the message by another phase, or name one that was never sent.
-        let chosen = self.choices.late.get(&(from, to)).map(Earlier::to_string).unwrap_or_default();
+        let chosen = self.choices.links.get(&(from, to)).and_then(Link::earlier);
+        let chosen = chosen.map(Earlier::to_string).unwrap_or_default();
         if options.iter().all(|(value, _)| *value != chosen) {
             options.push((chosen.clone(), format!("late {chosen}")));
         }
@@ -296,7 +294,7 @@ impl Grid<'_> {
             let input = field(
                 &action,
                 &format!("Request of {p}"),
-                self.choices.base.requests.get(&p),
+                self.choices.requests.get(&p),
                 &self.model.algorithm().request,
                 "requests",
             );

@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 const LATE_BOUNDS: [u8; 5] = [1, 2, 3, 5, 10];
 
 pub fn form(model: &Model<'_>, run: &Run) -> String {
-    let (setup, algorithm) = (&run.extended().setup, model.algorithm());
+    let (setup, algorithm) = (&run.scenario().setup, model.algorithm());
     let lines = algorithm.doc.lines().map(|line| {
         if line.is_empty() || line.starts_with("- ") {
             format!("\n{line} ")
@@ -96,7 +96,7 @@ pub fn form(model: &Model<'_>, run: &Run) -> String {
         );
     }
     // Late messages are not supported together with forged ones.
-    let max_late = run.extended().late.bound;
+    let max_late = run.scenario().late.bound;
     if max_late.is_some() || matches!(faults, Some(Ok(Faults::Benign))) {
         rows += &late_messages(has_late_messages(algorithm), max_late);
     }

@@ -159,7 +159,7 @@ fn the_book_shows_counterexamples_as_they_are_drawn() {
     for (name, title, run) in pictures {
         let path = Path::new(env!("CARGO_MANIFEST_DIR"))
             .join(format!("../../docs/book/src/img/{name}.svg"));
-        let drawn = diagram::drawn(&run, &Disturbances::default()).file(title);
+        let drawn = diagram::drawn(&run).file(title);
         if std::env::var_os("BLESS").is_some() {
             std::fs::write(&path, &drawn).expect("the folder of pictures is writable");
         }

@@ -4,7 +4,7 @@
 //! p0 makes its `send` repeat that message.
 
 use super::{Frame, Round, Step};
-use crate::scenario::extended::Earlier;
+use crate::scenario::Earlier;
 use crate::scenario::findings::Finding;
 use crate::scenario::model::value;
 use crate::scenario::text::late_statement;
@@ -111,7 +111,7 @@ impl Step<'_> {
 
     /// Needs the messages that are sent now.
     pub(super) fn read_late_messages(&mut self) {
-        for (&(from, to), earlier) in &self.choices.late {
+        for ((from, to), earlier) in self.choices.late() {
             let statement = late_statement(from, &[to], earlier);
             let message = match self.earlier_message((from, to), earlier) {
                 Ok(found) => found,
