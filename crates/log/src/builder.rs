@@ -261,7 +261,9 @@ impl Builder {
         file: impl AsRef<Path>,
         state: S,
     ) -> Result<Restored, RestoreError> {
-        self.offline(state, |machine| self.clone().restore_machine(file, machine))
+        self.offline(state, |machine| {
+            self.clone().restore_boxed(file.as_ref(), BoxedMachine::new(machine))
+        })
     }
 
     /// Gives `work` the machine of this state, and reports its panic as an error.
@@ -344,7 +346,7 @@ impl Builder {
     /// slots. Nothing is changed then.
     pub fn recover_with<S: Replicated>(self, copies: Copies, state: S) -> Result<u64, Error> {
         crate::handle::with_machine(&self.settings, state, |machine| {
-            self.clone().recover_machine_with(copies, machine)
+            crate::run::recover_boxed(&self.settings, &copies, BoxedMachine::new(machine))
         })
     }
 

@@ -28,7 +28,7 @@ use crate::cluster::witness::{Confirmation, Extent};
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{Journal, RoundEntry, Seat, StoredRounds, Write};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::Orderings;
 use crate::ordering::ending::StoredVote;
 use crate::ordering::life::Stored;
@@ -134,7 +134,7 @@ impl Disk {
     }
 
     /// Opens or creates the directory, and restores a new replica from it.
-    pub(crate) fn restore<S: StateMachine>(
+    pub(crate) fn restore<S: InnerMachine>(
         env: &Environment,
         directory: &Path,
         own: &Location,
@@ -233,7 +233,7 @@ impl Disk {
 
     /// How many slots a restart would find, if it would find the members of the replica, and a state
     /// that is at most a few slots behind.
-    pub(crate) fn durable_slots<S: StateMachine>(&self, replica: &Replica<S>) -> Option<u64> {
+    pub(crate) fn durable_slots<S: InnerMachine>(&self, replica: &Replica<S>) -> Option<u64> {
         let (journal, _) = self.current.as_ref()?;
         // A state that was installed since the last sync is not yet known to be missing.
         let is_whole = journal.noted() >= replica.first_retained()
@@ -249,7 +249,7 @@ impl Disk {
     }
 
     /// The next confirmations include what is durable now.
-    pub(crate) fn confirm<S: StateMachine>(&mut self, replica: &Replica<S>) {
+    pub(crate) fn confirm<S: InnerMachine>(&mut self, replica: &Replica<S>) {
         if !replica.has_failed() {
             self.stored_slots = self.durable_slots(replica).unwrap_or(0).max(self.stored_slots);
         }
@@ -350,7 +350,7 @@ impl Disk {
 
     /// Replaces the content of the directory by the state of a replica that does not run, and waits
     /// until that is durable.
-    pub(crate) fn replace<S: StateMachine>(
+    pub(crate) fn replace<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
     ) -> Result<(), ReplicaError> {
@@ -371,7 +371,7 @@ impl Disk {
     /// # Errors
     /// If the disk can no longer be trusted, or the state machine has failed: the replica must
     /// stop, and restarts with what is readable.
-    pub fn sync<S: StateMachine>(
+    pub fn sync<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
         now: u64,
@@ -383,7 +383,7 @@ impl Disk {
     }
 
     /// Like [`sync`](Disk::sync), but leaves a failure of the state machine in the replica.
-    pub(crate) fn persist<S: StateMachine>(
+    pub(crate) fn persist<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
         now: u64,
@@ -391,7 +391,7 @@ impl Disk {
         self.write_and_compact(replica, now).map_err(|error| self.storage_error(error))
     }
 
-    fn write_and_compact<S: StateMachine>(
+    fn write_and_compact<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
         now: u64,
@@ -501,7 +501,7 @@ impl Disk {
     }
 
     /// Writes, or waits until there is space.
-    fn write<S: StateMachine>(
+    fn write<S: InnerMachine>(
         &mut self,
         write: Write,
         replica: &mut Replica<S>,
@@ -541,7 +541,7 @@ impl Disk {
     /// Switches to a new journal, which starts with the votes that may still be needed. Everything
     /// else must already be written, or be in the snapshot that follows. If there is no space for
     /// this, the old journal stays in use.
-    fn switch<S: StateMachine>(
+    fn switch<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
         mut file: JournalFile,
@@ -570,7 +570,7 @@ impl Disk {
 
     /// Prepares the next journal, and switches to it if this one is used up or a snapshot is
     /// needed.
-    fn rotate<S: StateMachine>(
+    fn rotate<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
         now: u64,
@@ -637,7 +637,7 @@ impl Disk {
 
     /// On a small disk: begins a journal without filling it, and a snapshot that replaces those
     /// before.
-    fn free_space<S: StateMachine>(
+    fn free_space<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
         now: u64,

@@ -13,17 +13,17 @@ use crate::machine::digests::{DigestJob, StorageDigests};
 use crate::machine::founding::FoundingReport;
 use crate::machine::programs::{Deployment, ProgramReport};
 use crate::machine::waivers::WaiverReport;
-use crate::machine::{Committed, FaultCell, Milestone, Standstill, TurnStep};
-use crate::{Embedded, Protocol, ReplicaHandle, StateMachine, Wait, Wake};
-use crate::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter};
+use crate::machine::{Committed, FaultCell, InnerMachine, Milestone, Standstill, TurnStep};
+use crate::{Embedded, Protocol, ReplicaHandle, Wait, Wake};
+use crate::{Fault, Frozen, SnapshotReader, SnapshotWriter};
 use heardof_lean::SortedSet;
 use std::sync::Arc;
 
 /// Any state machine.
-pub(crate) struct BoxedMachine<'a>(Box<dyn StateMachine + 'a>);
+pub(crate) struct BoxedMachine<'a>(Box<dyn InnerMachine + 'a>);
 
 impl<'a> BoxedMachine<'a> {
-    pub(crate) fn new(machine: impl StateMachine + 'a) -> Self {
+    pub(crate) fn new(machine: impl InnerMachine + 'a) -> Self {
         BoxedMachine(Box::new(machine))
     }
 }
@@ -37,205 +37,64 @@ impl BoxedProtocol {
     }
 }
 
+/// Implements methods with this type of `self` as calls of the boxed object.
+macro_rules! delegate {
+    ($this:ty; $(fn $name:ident($($argument:ident: $type:ty),*) $(-> $result:ty)?;)*) => {$(
+        #[inline]
+        fn $name(self: $this, $($argument: $type),*) $(-> $result)? {
+            self.0.$name($($argument),*)
+        }
+    )*};
+}
+
 #[deny(clippy::missing_trait_methods, reason = "a default would hide the boxed method")]
-impl StateMachine for BoxedMachine<'_> {
-    #[inline]
-    fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
-        self.0.apply(command, answer);
+impl InnerMachine for BoxedMachine<'_> {
+    delegate! {
+        &Self;
+        fn fault() -> Option<&Fault>;
+        fn needs_preview() -> bool;
+        fn is_read(command: &[u8]) -> bool;
+        fn reads_need_time() -> bool;
+        fn version() -> u32;
+        fn program_version() -> u32;
+        fn snapshot(out: &mut Vec<u8>);
+        fn freeze() -> Frozen;
+        fn snapshot_reader() -> Box<dyn SnapshotReader>;
+        fn used_version() -> u16;
+        fn deferred_from() -> Option<u64>;
+        fn own_storage() -> Option<&Committed>;
+        fn reporting_writer(fault: FaultCell) -> SnapshotWriter;
+        fn has_voided() -> bool;
+        fn standstill() -> Option<Standstill>;
+        fn waivers() -> WaiverReport;
+        fn hear_waivers(report: &WaiverReport);
+        fn founding() -> Option<FoundingReport>;
+        fn program() -> Option<ProgramReport>;
+        fn storage_digests() -> Option<StorageDigests>;
+        fn activity() -> Arc<Activity>;
+        fn unmet_skip() -> Option<u64>;
     }
 
-    #[inline]
-    fn fault(&self) -> Option<&Fault> {
-        self.0.fault()
-    }
-
-    #[inline]
-    fn needs_preview(&self) -> bool {
-        self.0.needs_preview()
-    }
-
-    #[inline]
-    fn preview(&mut self, command: &[u8]) {
-        self.0.preview(command);
-    }
-
-    #[inline]
-    fn is_read(&self, command: &[u8]) -> bool {
-        self.0.is_read(command)
-    }
-
-    #[inline]
-    fn read(&mut self, command: &[u8], answer: &mut Vec<u8>) {
-        self.0.read(command, answer);
-    }
-
-    #[inline]
-    fn time(&mut self, now: u64) {
-        self.0.time(now);
-    }
-
-    fn clock_offset(&mut self, offset: i64) {
-        self.0.clock_offset(offset);
-    }
-
-    #[inline]
-    fn reads_need_time(&self) -> bool {
-        self.0.reads_need_time()
-    }
-
-    #[inline]
-    fn version(&self) -> u32 {
-        self.0.version()
-    }
-
-    #[inline]
-    fn appeared(&mut self, listens: bool) -> Vec<Vec<u8>> {
-        self.0.appeared(listens)
-    }
-
-    #[inline]
-    fn used_version(&self) -> u16 {
-        self.0.used_version()
-    }
-
-    #[inline]
-    fn program_version(&self) -> u32 {
-        self.0.program_version()
-    }
-
-    #[inline]
-    fn digest(&self) -> Option<FrozenDigest> {
-        self.0.digest()
-    }
-
-    #[inline]
-    fn snapshot(&self, out: &mut Vec<u8>) {
-        self.0.snapshot(out);
-    }
-
-    #[inline]
-    fn freeze(&self) -> Frozen {
-        self.0.freeze()
-    }
-
-    #[inline]
-    fn restore(&mut self, snapshot: &[u8]) -> bool {
-        self.0.restore(snapshot)
-    }
-
-    #[inline]
-    fn snapshot_writer(&self) -> SnapshotWriter {
-        self.0.snapshot_writer()
-    }
-
-    #[inline]
-    fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
-        self.0.snapshot_reader()
-    }
-
-    #[inline]
-    fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
-        self.0.adopt(reader)
-    }
-
-    #[inline]
-    fn enter_slot(&mut self, slot: u64) {
-        self.0.enter_slot(slot);
-    }
-
-    #[inline]
-    fn leave_slot(&mut self) {
-        self.0.leave_slot();
-    }
-
-    #[inline]
-    fn run_deferred(&mut self, step: TurnStep) -> Option<u64> {
-        self.0.run_deferred(step)
-    }
-
-    #[inline]
-    fn deferred_from(&self) -> Option<u64> {
-        self.0.deferred_from()
-    }
-
-    #[inline]
-    fn own_storage(&self) -> Option<&Committed> {
-        self.0.own_storage()
-    }
-
-    #[inline]
-    fn commit_own_storage(&mut self, committed: Committed) {
-        self.0.commit_own_storage(committed);
-    }
-
-    #[inline]
-    fn sync_own_storage(&mut self) {
-        self.0.sync_own_storage();
-    }
-
-    #[inline]
-    fn reporting_writer(&self, fault: FaultCell) -> SnapshotWriter {
-        self.0.reporting_writer(fault)
-    }
-
-    #[inline]
-    fn digest_job(&mut self) -> Option<DigestJob> {
-        self.0.digest_job()
-    }
-
-    #[inline]
-    fn has_voided(&self) -> bool {
-        self.0.has_voided()
-    }
-
-    #[inline]
-    fn storage_digests(&self) -> Option<StorageDigests> {
-        self.0.storage_digests()
-    }
-
-    #[inline]
-    fn standstill(&self) -> Option<Standstill> {
-        self.0.standstill()
-    }
-
-    fn waivers(&self) -> WaiverReport {
-        self.0.waivers()
-    }
-
-    fn hear_waivers(&self, report: &WaiverReport) {
-        self.0.hear_waivers(report);
-    }
-
-    fn founding(&self) -> Option<FoundingReport> {
-        self.0.founding()
-    }
-
-    fn program(&self) -> Option<ProgramReport> {
-        self.0.program()
-    }
-
-    fn deployment(&mut self) -> Option<&mut dyn Deployment> {
-        self.0.deployment()
-    }
-
-    fn note_milestone(&mut self, milestone: Milestone) {
-        self.0.note_milestone(milestone);
-    }
-
-    fn activity(&self) -> Arc<Activity> {
-        self.0.activity()
-    }
-
-    fn skip_commands(&mut self, indices: &SortedSet<u64>) -> bool {
-        self.0.skip_commands(indices)
-    }
-
-    fn begin_history(&mut self, now: u64) {
-        self.0.begin_history(now);
-    }
-
-    fn unmet_skip(&self) -> Option<u64> {
-        self.0.unmet_skip()
+    delegate! {
+        &mut Self;
+        fn apply(command: &[u8], answer: &mut Vec<u8>);
+        fn preview(command: &[u8]);
+        fn read(command: &[u8], answer: &mut Vec<u8>);
+        fn time(now: u64);
+        fn clock_offset(offset: i64);
+        fn appeared(listens: bool) -> Vec<Vec<u8>>;
+        fn restore(snapshot: &[u8]) -> bool;
+        fn adopt(reader: Box<dyn SnapshotReader>) -> bool;
+        fn begin_history(now: u64);
+        fn enter_slot(slot: u64);
+        fn leave_slot();
+        fn run_deferred(step: TurnStep) -> Option<u64>;
+        fn commit_own_storage(committed: Committed);
+        fn sync_own_storage();
+        fn digest_job() -> Option<DigestJob>;
+        fn deployment() -> Option<&mut dyn Deployment>;
+        fn note_milestone(milestone: Milestone);
+        fn skip_commands(indices: &SortedSet<u64>) -> bool;
     }
 }
 

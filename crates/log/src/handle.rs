@@ -208,7 +208,7 @@ impl<S: Replicated> Log<S> {
     /// # Errors
     /// Those of that function.
     pub fn recover(config: &Config, state: S) -> Result<u64, Error> {
-        with_machine(&config.clone().into(), state, |machine| crate::recover(config, machine))
+        crate::Builder::new(config.clone()).recover(state)
     }
 
     pub(crate) fn of(queue: Arc<Queue<S>>) -> Log<S> {

@@ -30,7 +30,7 @@ pub(crate) use snapshot::{visit_snapshot, write_snapshot_file};
 use crate::batch::Batch;
 use crate::cluster::standing::Standing;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::ending::StoredVote;
 use crate::replica::{Incarnations, Replica, Vote, WINDOW};
 use heardof_core::Phase;
@@ -101,7 +101,7 @@ pub struct Write {
 impl Write {
     /// Reports the write as durable, so the replica may lead further slots. Returns the instances
     /// that resume, and the rounds that they enter.
-    pub fn done<S: StateMachine>(self, replica: &mut Replica<S>) -> Vec<(InstanceId, u64)> {
+    pub fn done<S: InnerMachine>(self, replica: &mut Replica<S>) -> Vec<(InstanceId, u64)> {
         replica.reserve(self.reserves);
         if self.epoch == replica.epoch() { self.waits } else { vec![] }
     }
@@ -123,7 +123,7 @@ fn read_vote(round: u64, bytes: &[u8]) -> Option<Vote> {
 impl Journal {
     /// Starts a journal at the position of `replica` and returns its first write. It belongs with a
     /// current [snapshot](write_snapshot).
-    pub fn new<S: StateMachine>(
+    pub fn new<S: InnerMachine>(
         owner: &Owner,
         replica: &Replica<S>,
         votes: BTreeMap<u64, Vote>,
@@ -132,7 +132,7 @@ impl Journal {
     }
 
     /// The same with the rounds of the current segment, so that older journals may be deleted.
-    pub(crate) fn with_rounds<S: StateMachine>(
+    pub(crate) fn with_rounds<S: InnerMachine>(
         owner: &Owner,
         replica: &Replica<S>,
         votes: BTreeMap<u64, Vote>,
@@ -217,12 +217,12 @@ impl Journal {
 
     /// Collects the replica's new entries. Returns false if it has installed another replica's
     /// state, which only a snapshot can store.
-    pub fn note<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> bool {
+    pub fn note<S: InnerMachine>(&mut self, replica: &mut Replica<S>) -> bool {
         self.note_with_rounds(replica, &mut StoredRounds::default())
     }
 
     /// The same with the rounds that this journal has, so that their values are not written again.
-    pub(crate) fn note_with_rounds<S: StateMachine>(
+    pub(crate) fn note_with_rounds<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
         rounds: &mut StoredRounds,
@@ -260,7 +260,7 @@ impl Journal {
     }
 
     /// The next write, if one is due, for example because an instance waits for it.
-    pub fn write<S: StateMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
+    pub fn write<S: InnerMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
         let urgent = !self.waits.is_empty()
             || self.has_new_rounds
             || self.size > MUCH
@@ -277,11 +277,11 @@ impl Journal {
 
     /// Like [`write`](Journal::write), for a replica that is about to exit: its next start is to
     /// find every slot that it has applied.
-    pub(crate) fn write_last<S: StateMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
+    pub(crate) fn write_last<S: InnerMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
         if self.noted > self.sealed { Some(self.seal(replica)) } else { self.write(replica) }
     }
 
-    fn seal<S: StateMachine>(&mut self, replica: &Replica<S>) -> Write {
+    fn seal<S: InnerMachine>(&mut self, replica: &Replica<S>) -> Write {
         for slot in self.unwritten.drain(..) {
             put_vote(&mut self.log, slot, &self.votes[&slot]);
         }

@@ -2,17 +2,14 @@
 
 pub(crate) mod digests;
 pub(crate) mod founding;
+mod inner;
 pub(crate) mod programs;
 pub(crate) mod waivers;
 
-use crate::activity::Activity;
-use digests::{Digest, DigestJob, StorageDigests};
-use founding::FoundingReport;
-use heardof_lean::SortedSet;
-use programs::{Deployment, ProgramReport};
+pub(crate) use inner::{Committed, InnerMachine, Milestone, Standstill, TurnStep};
+
 use std::any::Any;
 use std::sync::{Arc, Mutex, OnceLock};
-use waivers::WaiverReport;
 
 /// A frozen copy of the state, which appends itself as [`StateMachine::snapshot`] does, possibly in
 /// another thread.
@@ -76,50 +73,6 @@ impl SnapshotReader for Vec<u8> {
 
 /// Stands for the state in the snapshot file of a machine with its own storage.
 pub(crate) const CHECKPOINT: &[u8] = b"HOC1";
-
-/// How far the own storage of a state machine is committed.
-#[derive(Debug, Default)]
-pub struct Committed {
-    /// All slots before this one are applied in it.
-    pub(crate) slot: u64,
-    /// The head of the replica's snapshot at that slot; empty before the first commit.
-    pub(crate) head: Vec<u8>,
-    /// The life of the replica that has committed it, which is another one after a snapshot was
-    /// installed.
-    pub(crate) life: u64,
-    /// The length of the commands since.
-    pub(crate) open_bytes: usize,
-    /// The storage asks for a commit before the next slot.
-    pub(crate) is_batch_full: bool,
-}
-
-/// A point in the life of a replica.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Milestone {
-    /// It has replayed its data directory, and may write to it.
-    Opened,
-    /// It begins the log from its initial state: it is about to vote in a new log or to apply slot 0.
-    Founded,
-    /// It stops in an orderly way, and still has its data directory.
-    Closed,
-    /// The same after an error.
-    Failed,
-}
-
-/// Where the replica is in its turn.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum TurnStep {
-    /// The program is about to submit its requests.
-    Intake,
-    End,
-}
-
-/// For how long a machine has waited for the verdict on a command that has panicked.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Standstill {
-    Brief,
-    Long,
-}
 
 /// The replicated state. All replicas execute the same commands in the same order, so the state
 /// must depend on nothing else: no clock, no random numbers.
@@ -226,102 +179,6 @@ pub trait StateMachine {
     /// `now` is the wall clock of this machine, in milliseconds since 1970. The other replicas get
     /// the result as a snapshot.
     fn begin_history(&mut self, _now: u64) {}
-
-    /// The newest [version](crate::State::VERSION) of its executed commands; 0 before the first.
-    #[doc(hidden)]
-    fn used_version(&self) -> u16 {
-        0
-    }
-    /// The following commands are of this slot, or the following snapshot precedes it.
-    #[doc(hidden)]
-    fn enter_slot(&mut self, _slot: u64) {}
-    /// The commands of that slot are complete.
-    #[doc(hidden)]
-    fn leave_slot(&mut self) {}
-    /// Works off the calls that it has deferred. `Some`: it has met a fault in this slot.
-    #[doc(hidden)]
-    fn run_deferred(&mut self, _step: TurnStep) -> Option<u64> {
-        None
-    }
-    /// `Some` while it has deferred calls: it has executed at least the slots before this one.
-    #[doc(hidden)]
-    fn deferred_from(&self) -> Option<u64> {
-        None
-    }
-    /// `Some` for a [`DiskState`](crate::DiskState). Its snapshots are as of its last commit.
-    #[doc(hidden)]
-    fn own_storage(&self) -> Option<&Committed> {
-        None
-    }
-    #[doc(hidden)]
-    fn commit_own_storage(&mut self, _committed: Committed) {}
-    #[doc(hidden)]
-    fn sync_own_storage(&mut self) {}
-    /// A [`snapshot_writer`](StateMachine::snapshot_writer) that reports why it has failed.
-    #[doc(hidden)]
-    fn reporting_writer(&self, _fault: FaultCell) -> SnapshotWriter {
-        self.snapshot_writer()
-    }
-    /// A [`digest`](StateMachine::digest) that has a layout and may fail. Own storage is frozen as
-    /// of its last commit.
-    #[doc(hidden)]
-    fn digest_job(&mut self) -> Option<DigestJob> {
-        let digest = self.digest()?;
-        Some(Box::new(move || Ok(Digest::new(None, digest()))))
-    }
-    /// Whether it has applied an entry that voids an earlier command.
-    #[doc(hidden)]
-    fn has_voided(&self) -> bool {
-        false
-    }
-    /// `Some` while its state may not count. It gives no answers, and its state cannot be copied.
-    #[doc(hidden)]
-    fn standstill(&self) -> Option<Standstill> {
-        None
-    }
-    /// What the other replicas have to hear to end a standstill.
-    #[doc(hidden)]
-    fn waivers(&self) -> WaiverReport {
-        WaiverReport::default()
-    }
-    #[doc(hidden)]
-    fn hear_waivers(&self, _report: &WaiverReport) {}
-    /// `Some` for a typed state, which a program passes to the log.
-    #[doc(hidden)]
-    fn founding(&self) -> Option<FoundingReport> {
-        None
-    }
-    /// `Some` for a typed state.
-    #[doc(hidden)]
-    fn program(&self) -> Option<ProgramReport> {
-        None
-    }
-    #[doc(hidden)]
-    fn deployment(&mut self) -> Option<&mut dyn Deployment> {
-        None
-    }
-    #[doc(hidden)]
-    fn note_milestone(&mut self, _milestone: Milestone) {}
-    /// `Some` for a [`DiskState`](crate::DiskState).
-    #[doc(hidden)]
-    fn storage_digests(&self) -> Option<StorageDigests> {
-        None
-    }
-    /// A typed state reports each command in it.
-    #[doc(hidden)]
-    fn activity(&self) -> Arc<Activity> {
-        Arc::default()
-    }
-    /// Makes it leave out the commands with these indices. False if its commands have none.
-    #[doc(hidden)]
-    fn skip_commands(&mut self, _indices: &SortedSet<u64>) -> bool {
-        false
-    }
-    /// The first of those indices at which it has met no command.
-    #[doc(hidden)]
-    fn unmet_skip(&self) -> Option<u64> {
-        None
-    }
 }
 
 /// A state for tests: all commands, one after the other.

@@ -104,7 +104,7 @@ use crate::cluster::members::Members;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::programs::Deployment;
-use crate::machine::{Milestone, StateMachine};
+use crate::machine::{InnerMachine, Milestone};
 use crate::ordering::chain::{Boundary, Chain};
 use crate::ordering::choice::Choice;
 use heardof_algorithms_log::SlotVoting;
@@ -177,7 +177,7 @@ struct Executed {
     has_gap: bool,
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// The replica at process `me` of `n`. No two replicas, and no two runs of one, have the same
     /// `incarnation`.
     pub fn new(me: Pid, n: usize, incarnation: u64, machine: S) -> Replica<S> {
@@ -280,7 +280,7 @@ impl<S: StateMachine> Replica<S> {
         self.machine.deployment()
     }
 
-    /// What waiting clients may find now: see [`StateMachine::appeared`].
+    /// What waiting clients may find now: see [`InnerMachine::appeared`].
     pub(crate) fn appeared(&mut self, listens: bool) -> Vec<Vec<u8>> {
         self.machine.appeared(listens)
     }
@@ -308,7 +308,7 @@ impl<S: StateMachine> Replica<S> {
         self.submit_as(session, command, self.machine.is_read(command));
     }
 
-    /// The same, for a caller that knows whether it [is a read](StateMachine::is_read).
+    /// The same, for a caller that knows whether it [is a read](InnerMachine::is_read).
     #[inline]
     pub(crate) fn submit_as(&mut self, session: u32, command: &[u8], is_read: bool) {
         assert!(
@@ -578,7 +578,7 @@ pub use recovery::Incarnations as Lives;
 
 /// Names of earlier versions.
 #[doc(hidden)]
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// The earlier name of [`restarted`](Replica::restarted).
     #[deprecated(note = "renamed to `restarted`")]
     pub fn again(me: Pid, n: usize, incarnation: u64, machine: S) -> Replica<S> {

@@ -26,6 +26,7 @@ pub(crate) use skip::Skip;
 
 use crate::config::settings::Settings;
 use crate::error::ReplicaError;
+use crate::machine::InnerMachine;
 use crate::machine::Milestone;
 use crate::operation::CloseOnDrop;
 use crate::platform::environment::Environment;
@@ -148,7 +149,7 @@ pub(crate) fn run_with<S: StateMachine, F: Protocol>(
 /// Connects a server to the network and the clock for one epoch: [`serve_on`] with sockets, or the
 /// simulation.
 pub(crate) trait Driver {
-    async fn serve<S: StateMachine, F: Protocol>(
+    async fn serve<S: InnerMachine, F: Protocol>(
         &self,
         server: &mut Server<S, F>,
         cluster: &Cluster,
@@ -156,7 +157,7 @@ pub(crate) trait Driver {
 }
 
 impl Driver for Scheduler {
-    async fn serve<S: StateMachine, F: Protocol>(
+    async fn serve<S: InnerMachine, F: Protocol>(
         &self,
         server: &mut Server<S, F>,
         cluster: &Cluster,
@@ -167,7 +168,7 @@ impl Driver for Scheduler {
 }
 
 /// Runs one server after the other, until the replica is removed, fails, or is asked to end.
-pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
+pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
     driver: &impl Driver,
     admission: &Admission,
     config: &Settings,

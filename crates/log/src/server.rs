@@ -114,7 +114,7 @@ use crate::config::settings::Settings;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::events::Event;
-use crate::machine::{Milestone, StateMachine, TurnStep};
+use crate::machine::{InnerMachine, Milestone, TurnStep};
 use crate::message::Side;
 use crate::meters::Stopwatch;
 use crate::ordering::Orderings;
@@ -220,7 +220,7 @@ pub struct Server<S, F: Protocol> {
     now: u64,
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Runs process `me` of the cluster until [`Setup::ends`] returns true, or the replicas change.
     /// Clients connect at the addresses in `members`. The replica, its disk and the protocol are
     /// returned as they are then.

@@ -7,7 +7,7 @@ use crate::activity::{Position, Unfinished};
 use crate::cluster::standing::Standing;
 use crate::error::ReplicaError;
 use crate::journal::{SECTOR, StoredRounds, visit_snapshot};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::Orderings;
 use crate::platform::environment::Environment;
 use crate::platform::fs::{File, Mode};
@@ -97,7 +97,7 @@ impl Contents {
 
 impl StoredSnapshot {
     /// Gives a replica that is behind the state in this file.
-    pub(crate) fn install<S: StateMachine>(
+    pub(crate) fn install<S: InnerMachine>(
         &self,
         replica: &mut Replica<S>,
     ) -> Result<(), ReplicaError> {

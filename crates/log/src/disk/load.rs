@@ -5,7 +5,7 @@ use crate::cluster::standing::Standing;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{Reading, StoredRounds, Tail, visit_snapshot};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::Orderings;
 use crate::platform::fs::{File, Mode};
 use crate::replica::{HeadSplitter, Past, Replica};
@@ -47,7 +47,7 @@ pub(super) struct Restoring<'a, S> {
     pub(super) orderings: &'a Orderings,
 }
 
-impl<S: StateMachine> Loader for Restoring<'_, S> {
+impl<S: InnerMachine> Loader for Restoring<'_, S> {
     fn snapshot(&mut self, owner: &Owner, file: &mut dyn File) -> io::Result<Result<u64, Refusal>> {
         let mut reader = self.replica.machine().snapshot_reader();
         let (mut head, mut is_readable) = (HeadSplitter::default(), true);

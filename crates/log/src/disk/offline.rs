@@ -17,7 +17,7 @@ use crate::cluster::Fork;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::journal::Reading;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::platform::environment::Environment;
 use crate::platform::fs::{Lock, Mode};
 use crate::replica::Replica;
@@ -197,7 +197,7 @@ impl Unfinished {
     }
 
     /// Stores the state of `replica`, and then removes the mark.
-    pub(crate) fn finish<S: StateMachine>(
+    pub(crate) fn finish<S: InnerMachine>(
         mut self,
         replica: &mut Replica<S>,
     ) -> Result<(), ReplicaError> {
@@ -241,7 +241,7 @@ impl Disk {
     }
 
     /// The fork of an interrupted recovery, if that has stored the state that `replica` has.
-    pub(crate) fn stored_fork<S: StateMachine>(
+    pub(crate) fn stored_fork<S: InnerMachine>(
         env: &Environment,
         directory: &Path,
         replica: &Replica<S>,
@@ -252,7 +252,7 @@ impl Disk {
     }
 
     /// Replaces the old history by the one that `replica` has begun with this fork.
-    pub(crate) fn recover<S: StateMachine>(
+    pub(crate) fn recover<S: InnerMachine>(
         mut self,
         replica: &mut Replica<S>,
         fork: &Fork,

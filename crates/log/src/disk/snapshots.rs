@@ -6,7 +6,7 @@ use super::sizes::{JOURNAL_BYTES, SWITCH_BYTES};
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::journal::write_snapshot_file;
-use crate::machine::{FaultCell, StateMachine};
+use crate::machine::{FaultCell, InnerMachine};
 use crate::platform::environment::{Environment, Job};
 use crate::platform::fs::Mode;
 use crate::replica::Replica;
@@ -144,7 +144,7 @@ impl Disk {
     }
 
     /// Writes a snapshot of the present state, which belongs to the journal that has just begun.
-    pub(super) fn start_snapshot<S: StateMachine>(&mut self, replica: &mut Replica<S>) {
+    pub(super) fn start_snapshot<S: InnerMachine>(&mut self, replica: &mut Replica<S>) {
         self.snapshots.fault = FaultCell::default();
         if self.awaits_replacement() {
             self.snapshots.replacement = Replacement::Writing;
@@ -186,7 +186,7 @@ impl Disk {
         }));
     }
 
-    pub(super) fn end_snapshot<S: StateMachine>(
+    pub(super) fn end_snapshot<S: InnerMachine>(
         &mut self,
         job: Job<io::Result<Option<u64>>>,
         replica: &mut Replica<S>,

@@ -8,7 +8,7 @@ use super::sizes::{self, JOURNAL_BYTES, MAX_RESTART_BYTES};
 use super::snapshots::journal_limit;
 use crate::cluster::witness::Extent;
 use crate::journal::{Journal, needed_length};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::platform::fs::Mode;
 use crate::replica::Replica;
 use heardof_net::NetError;
@@ -21,11 +21,11 @@ impl Disk {
     ///
     /// # Errors
     /// If the disk does not work.
-    pub fn begin<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), NetError> {
+    pub fn begin<S: InnerMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), NetError> {
         self.begin_journal(replica).map_err(|error| self.storage_error(error))
     }
 
-    fn begin_journal<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> io::Result<()> {
+    fn begin_journal<S: InnerMachine>(&mut self, replica: &mut Replica<S>) -> io::Result<()> {
         let is_new = self.is_new();
         self.run = replica.incarnation();
         self.found = Extent { journals: self.filled.end, slots: replica.applied() };
@@ -77,7 +77,7 @@ impl Disk {
 
     /// Like [`begin`](Disk::begin), but the journal ends with this value unless it is
     /// [kept](Disk::keep_journal).
-    pub(crate) fn begin_provisionally<S: StateMachine>(
+    pub(crate) fn begin_provisionally<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
     ) -> Result<(), NetError> {

@@ -37,11 +37,11 @@ use crate::machine::digests::{Digest, DigestJob, StorageDigests};
 use crate::machine::founding::FoundingReport;
 use crate::machine::programs::{Deployment, ProgramReport, TERM_PROTOCOL};
 use crate::machine::waivers::WaiverReport;
-use crate::machine::{Committed, FaultCell, Milestone, Standstill};
+use crate::machine::{Committed, FaultCell, InnerMachine, Milestone, Standstill};
 use crate::note::Notes;
 use crate::platform::environment::Environment;
 use crate::program_id::ProgramId;
-use crate::{Fault, SnapshotReader, SnapshotWriter, StateMachine};
+use crate::{Fault, SnapshotReader, SnapshotWriter};
 use deployment::Dealings;
 use heardof_lean::{SortedMap, SortedSet};
 use restart::Records;
@@ -496,7 +496,7 @@ impl<S: Replicated> Machine<S> {
     }
 }
 
-impl<S: Replicated> StateMachine for Machine<S> {
+impl<S: Replicated> InnerMachine for Machine<S> {
     fn apply(&mut self, command: &[u8], _answer: &mut Vec<u8>) {
         let result = match Record::read(command) {
             Some(record) if record.kind == RecordKind::Read => {
@@ -667,7 +667,7 @@ impl<S: Replicated> StateMachine for Machine<S> {
     }
 
     fn freeze(&self) -> crate::Frozen {
-        let write = self.snapshot_writer();
+        let write = self.reporting_writer(FaultCell::default());
         Box::new(move |out| {
             let before = out.len();
             let is_whole = write(&mut |bytes| {
@@ -677,16 +677,6 @@ impl<S: Replicated> StateMachine for Machine<S> {
             // Without its state a snapshot is refused by every reader.
             out.truncate(if is_whole { out.len() } else { before });
         })
-    }
-
-    fn restore(&mut self, snapshot: &[u8]) -> bool {
-        let mut reader = self.snapshot_reader();
-        let is_readable = reader.put(snapshot);
-        self.adopt(reader) && is_readable
-    }
-
-    fn snapshot_writer(&self) -> SnapshotWriter {
-        self.reporting_writer(FaultCell::default())
     }
 
     fn reporting_writer(&self, fault: FaultCell) -> SnapshotWriter {

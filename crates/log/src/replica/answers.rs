@@ -1,7 +1,7 @@
 //! Buffers the answers to commands and reads of this replica's clients until the server takes them.
 
 use super::Replica;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use heardof_lean::SortedMap;
 
 /// Answers are counted by session only when there are more bytes than this.
@@ -66,7 +66,7 @@ impl Answers {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// Hands out the answers since the last call, in order. Neighbours of one session come
     /// together, with the bytes of all answers.
     pub fn answers(&mut self, mut take: impl FnMut(&[Answered], &[u8])) {

@@ -17,7 +17,7 @@
 use super::{Block, QUIET, Replica, WINDOW};
 use crate::batch::Batch;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use heardof_algorithms_log::SlotVoting;
 use heardof_node::Node;
 use std::ops::Range;
@@ -60,7 +60,7 @@ impl CatchUp {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// Whether this replica is to ask another one for the log: there may be more than it can catch
     /// up with by itself. Each suspicion is reported once.
     pub fn is_behind(&mut self) -> bool {

@@ -6,7 +6,7 @@
 //! does the same after a slot that has filled the batch of the state.
 
 use super::Replica;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::machine::digests::{AnswerSums, DigestError, DigestJob, StorageDigests};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
@@ -42,7 +42,7 @@ enum Reason {
     FullBatch,
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     pub(crate) fn checkpoint_every(&mut self, period: Duration) {
         self.checkpoints.period = period.as_millis().try_into().unwrap_or(u64::MAX);
     }

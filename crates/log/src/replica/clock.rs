@@ -3,7 +3,7 @@
 
 use super::Replica;
 use crate::cluster::wall_time::{LastingError, OFFSET_PROTOCOL, TOLERANCE, WallTime};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
 
 /// So long after its start a replica waits for another one that knows the time, in milliseconds.
@@ -258,7 +258,7 @@ impl Clock {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// Sets the wall-clock time, in milliseconds since 1970. The log's clock starts from it, and
     /// resumes from it after all were down.
     pub fn set_clock(&mut self, now: u64) {

@@ -12,7 +12,7 @@
 use super::retry::{CommandId, Retry};
 use super::{Replica, WINDOW};
 use crate::batch::{Record, Records, put_command, speakers, whole};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use heardof_lean::SortedSet;
 use heardof_node::limits::MAX_ROOM;
 use std::fmt;
@@ -194,7 +194,7 @@ impl Commands {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// Removes own commands that are applied.
     pub(super) fn remove_applied(&mut self) {
         let own = self.sessions.of(self.incarnation);

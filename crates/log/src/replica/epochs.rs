@@ -10,12 +10,12 @@ use crate::cluster::standing::{Standing, Ticket};
 use crate::cluster::{Charter, Credentials, Founders};
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::chain::Boundary;
 use heardof_core::Pid;
 use std::net::SocketAddr;
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// The same replica in the epoch of these members: those with which the log begins, or that it
     /// is to join.
     #[must_use]

@@ -12,7 +12,7 @@ use super::retry::Route;
 use super::sessions::Sessions;
 use super::{Access, FORWARDED, MOST, Replica, WINDOW};
 use crate::batch::{HEADER, ORIGIN_LENGTH, Record, Records, are_commands, put_origin};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use heardof_core::Pid;
 use std::collections::VecDeque;
 
@@ -159,7 +159,7 @@ impl Queue {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// Which replica gets the commands of this one: the leader, or a replica that [passes them
     /// on](ForwardReason::PassOn). A replica that may not vote yet cannot elect a leader, so it
     /// turns to another one after each time-out without progress.

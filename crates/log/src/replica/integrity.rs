@@ -8,7 +8,7 @@ use super::Replica;
 use crate::activity::{Activity, Watchdog};
 use crate::batch::{Batch, Record};
 use crate::error::{MachineStep, ReplicaError};
-use crate::machine::{StateMachine, TurnStep};
+use crate::machine::{InnerMachine, TurnStep};
 use heardof_node::lineage::extend_history;
 use std::num::NonZeroU64;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ impl Integrity {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// The hash of the slots before this one, if this replica has applied them and still knows it.
     pub(crate) fn history_before(&self, slot: u64) -> History {
         match self.applied.checked_sub(slot)? {

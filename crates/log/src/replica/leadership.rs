@@ -15,7 +15,7 @@
 
 use super::{ForwardReason, Replica, WINDOW};
 use crate::batch::Batch;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
@@ -213,7 +213,7 @@ impl Leadership {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// The leader that was elected last. It may lead from a slot on that is not applied yet.
     pub fn leader(&self) -> Pid {
         self.acting_leader().unwrap_or_else(|| self.leadership.last().leader)

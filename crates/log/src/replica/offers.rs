@@ -13,7 +13,7 @@ use super::retry::Route;
 use super::seals::padding;
 use super::{Access, MOST, Replica};
 use crate::batch::Batch;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
 use heardof_lean::{SortedMap, SortedSet};
 use heardof_node::meter::BULK;
@@ -73,7 +73,7 @@ impl Offers {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// The own batches that the algorithm has yet to commit.
     #[inline]
     pub(crate) fn request(&self) -> impl Iterator<Item = &Batch> {

@@ -11,7 +11,7 @@ use crate::batch::Batch;
 use crate::cluster::standing::Standing;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::{CHECKPOINT, Committed, FaultCell, SnapshotWriter, StateMachine};
+use crate::machine::{CHECKPOINT, Committed, FaultCell, InnerMachine, SnapshotWriter};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ pub(crate) struct CommitTimer {
 impl CommitTimer {
     /// Whether to commit now. The clock starts again in each epoch.
     #[inline]
-    pub(crate) fn is_due<S: StateMachine>(
+    pub(crate) fn is_due<S: InnerMachine>(
         &mut self,
         replica: &Replica<S>,
         now: u64,
@@ -60,7 +60,7 @@ impl CommitTimer {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     #[inline]
     pub(crate) fn has_own_storage(&self) -> bool {
         self.machine.own_storage().is_some()

@@ -2,7 +2,7 @@
 
 use super::{MOST, Replica, WINDOW};
 use crate::batch::{Batch, HEADER, ORIGIN_LENGTH, put_origin};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
 use heardof_algorithms_log::SlotVoting;
 use heardof_node::Node;
@@ -58,7 +58,7 @@ impl Proposals {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// Proposes all that waits, if this replica leads, in as many slots as it takes.
     pub(super) fn propose(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         self.proposals.next = self.proposals.next.max(self.applied);

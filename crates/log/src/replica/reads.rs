@@ -20,15 +20,15 @@ pub(crate) use queue::{Barrier, ReadQueue};
 use super::{Access, Replica};
 use crate::activity::Activity;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use heardof_core::Pid;
 use question::{Facts, Step};
 
-/// The maximum lag of the log's clock for reads that [need it](StateMachine::reads_need_time), in
+/// The maximum lag of the log's clock for reads that [need it](InnerMachine::reads_need_time), in
 /// nanoseconds. If the log is idle for longer, one read goes through it.
 pub const CLOCK: u64 = 10_000_000;
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// Before which slot this replica may have voted, if it remembers that. The one that asks waits
     /// for these slots, so they are to be decided soon.
     pub fn reach(&mut self) -> Option<u64> {

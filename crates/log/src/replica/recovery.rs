@@ -18,7 +18,7 @@ use crate::cluster::formats::ENDING_PROTOCOL;
 use crate::cluster::members::Member;
 use crate::cluster::standing::Standing;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::process::{Process, Rounds};
 use heardof_core::{Phase, Pid};
@@ -157,7 +157,7 @@ impl Recovery {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// A replica without a disk that may have had an earlier incarnation: it only listens until
     /// [`take_part_beyond`](Replica::take_part_beyond) says how far the others are.
     pub fn restarted(me: Pid, n: usize, incarnation: u64, machine: S) -> Replica<S> {

@@ -7,9 +7,9 @@ use super::Replica;
 use super::snapshots::Head;
 use crate::batch::{Batch, Record};
 use crate::error::MachineStep;
-use crate::machine::{SnapshotReader, StateMachine};
+use crate::machine::{InnerMachine, SnapshotReader};
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// Takes a state that was read, and what came before it. Returns false if the retained log does
     /// not continue it; then nothing has changed.
     pub(crate) fn replace_state(&mut self, head: &[u8], reader: Box<dyn SnapshotReader>) -> bool {

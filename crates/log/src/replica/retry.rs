@@ -7,7 +7,7 @@
 //! when the server [abandons](Replica::abandon) the commands of a client that has given up.
 
 use super::{Advice, Replica};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use heardof_core::Pid;
 
 /// The oldest command counts as lost after so many time-outs: at least, and at most. The time
@@ -38,7 +38,7 @@ pub(super) struct Retry {
     pub(super) delegate: Option<Pid>,
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// The connection that carries own commands has ended, perhaps with some of them.
     pub(crate) fn note_lost_route(&mut self) {
         self.commands.are_misrouted |= self.commands.open > 0;

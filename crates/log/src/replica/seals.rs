@@ -5,7 +5,7 @@ use super::recovery::Participation;
 use super::{Replica, WINDOW};
 use crate::batch::{Batch, Record};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::chain::Boundary;
 use crate::ordering::segment::{Cause, Marker, OrderingId, Segment, Support};
 use heardof_algorithms_log::SlotVoting;
@@ -20,7 +20,7 @@ pub(super) fn padding(segment: &Segment, from: u64) -> Range<u64> {
     from..segment.first + WINDOW
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     #[inline]
     pub(crate) fn segment(&self) -> &Segment {
         self.chain.segment()

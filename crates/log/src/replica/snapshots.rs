@@ -28,7 +28,7 @@ use crate::cluster::members::Members;
 use crate::cluster::{Charter, ClusterId};
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::{FaultCell, Frozen, SnapshotReader, SnapshotWriter, StateMachine};
+use crate::machine::{FaultCell, Frozen, InnerMachine, SnapshotReader, SnapshotWriter};
 use crate::ordering::segment::{Abandoned, Segment};
 use heardof_core::Pid;
 use heardof_lean::SortedMap;
@@ -179,7 +179,7 @@ impl HeadSplitter {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// A snapshot of the applied state.
     pub fn snapshot(&self) -> Vec<u8> {
         self.freeze()()

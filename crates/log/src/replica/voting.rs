@@ -7,7 +7,7 @@ use super::recovery::{PHASE, Vote};
 use super::{Replica, WINDOW};
 use crate::batch::Batch;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use heardof_algorithms_log::SlotVoting;
 use heardof_algorithms_log::slot_voting::Leader;
 use heardof_core::{Phase, Pid};
@@ -82,7 +82,7 @@ impl Voting {
     }
 }
 
-impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
+impl<S: InnerMachine> App<SlotVoting<Batch>> for Replica<S> {
     fn join(&mut self, slot: InstanceId) -> Join<SlotVoting<Batch>> {
         if slot >= self.applied + WINDOW {
             self.apply_postponed();
@@ -130,7 +130,7 @@ impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
     }
 }
 
-impl<S: StateMachine> Replica<S> {
+impl<S: InnerMachine> Replica<S> {
     /// Votes that are to be made durable, by slot. The node waits for that: see
     /// [`Node::handle_durable`].
     pub fn votes_to_store(&mut self) -> std::vec::Drain<'_, (u64, Vote)> {

@@ -18,10 +18,11 @@ use crate::cluster::standing::Ticket;
 use crate::config::settings::Settings;
 use crate::disk::Purpose;
 use crate::error::ReplicaError;
+use crate::machine::InnerMachine;
 use crate::machine::Milestone;
 use crate::platform::environment::Environment;
 use crate::progress::Heartbeat;
-use crate::{Config, Disk, Event, Location, Members, Replica, StateMachine};
+use crate::{Config, Disk, Event, Location, Members, Replica};
 use heardof_core::Pid;
 use heardof_net::NetError;
 use heardof_node::storage::Refusal;
@@ -46,7 +47,7 @@ pub(crate) struct Admission {
 }
 
 impl Contact {
-    fn mismatch<S: StateMachine>(&self, replica: &Replica<S>) -> Option<Mismatch> {
+    fn mismatch<S: InnerMachine>(&self, replica: &Replica<S>) -> Option<Mismatch> {
         let mismatch = replica.credentials().admit(&self.heartbeat.credentials).err();
         // The contact may be the last replica of a rolling upgrade.
         mismatch.filter(|mismatch| *mismatch != Mismatch::EarlierRelease)
@@ -122,7 +123,7 @@ impl Admission {
 
     /// The process id of this replica among these members; after them for a learner; `None` if it
     /// was removed.
-    pub(super) fn place<S: StateMachine>(
+    pub(super) fn place<S: InnerMachine>(
         &self,
         replica: &Replica<S>,
         members: &Members,
@@ -140,7 +141,7 @@ impl Admission {
     }
 
     /// Reads a data directory into a new replica.
-    pub(super) fn restore<S: StateMachine>(
+    pub(super) fn restore<S: InnerMachine>(
         &self,
         directory: &Path,
         purpose: Purpose,
@@ -176,7 +177,7 @@ impl Admission {
         }
     }
 
-    fn watch<S: StateMachine>(&self, config: &Settings, replica: &mut Replica<S>) {
+    fn watch<S: InnerMachine>(&self, config: &Settings, replica: &mut Replica<S>) {
         let activity = replica.activity().clone();
         let system = self.env.system.clone();
         let watchdog = Watchdog::start(activity, system, config.events.clone(), config.timeout);
@@ -185,7 +186,7 @@ impl Admission {
 
     /// The replica with what its data directory has, and the members with which it goes on. A
     /// refused directory is not written to.
-    pub(super) fn open<S: StateMachine>(
+    pub(super) fn open<S: InnerMachine>(
         &self,
         config: &Settings,
         machine: S,
@@ -240,7 +241,7 @@ impl Admission {
         Ok((replica, disk, members))
     }
 
-    fn replica_without_directory<S: StateMachine>(
+    fn replica_without_directory<S: InnerMachine>(
         &self,
         config: &Settings,
         machine: S,
@@ -257,7 +258,7 @@ impl Admission {
     }
 
     /// The members with which the replica starts.
-    fn members<S: StateMachine>(
+    fn members<S: InnerMachine>(
         &self,
         config: &Settings,
         replica: &mut Replica<S>,
@@ -288,7 +289,7 @@ impl Admission {
     /// Whether a directory starts although its contact is of another cluster. It does unless that
     /// would revive a cluster that the operator has given up: one that has only ever had this
     /// replica, or one that a member has left by a later restore or recovery.
-    fn outranks<S: StateMachine>(&self, replica: &Replica<S>, contact: &Contact) -> bool {
+    fn outranks<S: InnerMachine>(&self, replica: &Replica<S>, contact: &Contact) -> bool {
         let known = replica.members();
         let was_alone = known.epoch == 0 && known.list.len() == 1;
         let is_succeeded = contact.heartbeat.credentials.restored_at()
@@ -298,7 +299,7 @@ impl Admission {
     }
 
     /// The members with which a directory can go on by itself.
-    fn stored_members<S: StateMachine>(&self, replica: &mut Replica<S>) -> Option<Members> {
+    fn stored_members<S: InnerMachine>(&self, replica: &mut Replica<S>) -> Option<Members> {
         let known = Some(replica.members().clone()).filter(|known| !known.list.is_empty())?;
         let is_open = |ticket: &Ticket| ticket.admitted.is_none_or(|epoch| known.epoch < epoch);
         if let Some(ticket) = replica.membership.ticket().filter(is_open) {
@@ -314,7 +315,7 @@ impl Admission {
 
     /// A restore or a recovery leaves one member. The other configured ones join it, unless they
     /// were removed. `members` are durable here, so a restart can continue the request.
-    pub(super) fn join_if_restored<S: StateMachine>(
+    pub(super) fn join_if_restored<S: InnerMachine>(
         &self,
         config: &Settings,
         replica: &mut Replica<S>,
@@ -335,7 +336,7 @@ impl Admission {
         Members { epoch: 0, list: self.given.iter().map(|location| location.member(0)).collect() }
     }
 
-    fn members_of_joiner<S: StateMachine>(
+    fn members_of_joiner<S: InnerMachine>(
         &self,
         replica: &mut Replica<S>,
     ) -> Result<Members, ReplicaError> {
@@ -377,7 +378,7 @@ impl Admission {
         Ok(reported.clone())
     }
 
-    pub(super) fn directory<S: StateMachine>(
+    pub(super) fn directory<S: InnerMachine>(
         &self,
         config: &Settings,
         replica: &Replica<S>,

@@ -15,6 +15,7 @@ use crate::disk::{Contents, Purpose, ReadLock};
 use crate::erased::BoxedMachine;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
+use crate::machine::InnerMachine;
 use crate::note::founding::stored_founding;
 use crate::platform::environment::Environment;
 use crate::{Batch, Config, Disk, StateMachine};

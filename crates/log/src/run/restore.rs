@@ -8,8 +8,9 @@ use crate::disk::Unfinished;
 use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
+use crate::machine::InnerMachine;
 use crate::platform::environment::Environment;
-use crate::{Batch, Config, Disk, Location, Replica, StateMachine};
+use crate::{Batch, Config, Disk, Location, Replica};
 use heardof_core::Pid;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -85,7 +86,7 @@ fn failed(error: impl ToString) -> RestoreError {
 fn vacant_place<'a>(
     env: &Environment,
     config: &'a Config,
-    machine: &dyn StateMachine,
+    machine: &dyn InnerMachine,
 ) -> Result<(Location, &'a Path), RestoreError> {
     let locations = config.locations().map_err(RestoreError::Config)?;
     let [own]: [Location; 1] =
@@ -120,7 +121,7 @@ impl Founding {
     pub(crate) fn begin(
         env: &Environment,
         config: &Config,
-        machine: &dyn StateMachine,
+        machine: &dyn InnerMachine,
     ) -> Result<Founding, RestoreError> {
         let (own, directory) = vacant_place(env, config, machine)?;
         let directory = Unfinished::open(env, directory, own.owner()).map_err(failed)?;

@@ -3,7 +3,7 @@
 use super::{Protocol, Server};
 use crate::cluster::wall_time::{LastingError, TOLERANCE, WallTime};
 use crate::events::{Event, Level};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::progress::ClockErrors;
 
 const MS: u64 = 1_000_000;
@@ -66,7 +66,7 @@ fn event(warning: Event, ahead: i64, why: &str) -> Event {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     #[cold]
     pub(super) fn read_clocks(&mut self, now: u64) {
         self.clocks.due_at = now + PERIOD;

@@ -5,10 +5,11 @@
 //! Without such a majority no state is known to be the right one, so the replicas warn and go on.
 
 use super::{Protocol, Server};
+use crate::Event;
 use crate::error::ReplicaError;
+use crate::machine::InnerMachine;
 use crate::machine::digests::{AnswerSums, Digest, DigestError, Digests};
 use crate::platform::environment::Job;
-use crate::{Event, StateMachine};
 use heardof_lean::SortedMap;
 use std::collections::VecDeque;
 
@@ -179,7 +180,7 @@ impl Comparison {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn compare_states(&mut self) {
         self.run_digests();
         self.comparison.answers = self.replica.answer_sums();

@@ -5,7 +5,7 @@ use super::catch_up::Offer;
 use super::clients::connections::Connection;
 use super::{Protocol, Server};
 use crate::batch::Batch;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::{self, Asker, Envelope, MAX_MESSAGE_BYTES, Message, Side};
 use crate::progress::Heartbeat;
 use heardof_core::Pid;
@@ -25,7 +25,7 @@ enum Admission {
     Close,
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Returns how many bytes are used; `None`: the connection is to be closed.
     pub(super) fn handle_messages(
         &mut self,

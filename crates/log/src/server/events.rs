@@ -3,7 +3,7 @@
 use super::{Protocol, Server};
 use crate::disk::Disk;
 use crate::events::{Event, EventSink};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::obstacle::{Obstacle, Reporter};
 use crate::ordering::segment::{Abandoned, OrderingId, Segment, Support};
 use heardof_core::Pid;
@@ -88,7 +88,7 @@ impl Events {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Reports another leader or ordering, a full disk, a failed snapshot, and whether this replica
     /// takes part.
     pub(super) fn report_changes(&mut self) {

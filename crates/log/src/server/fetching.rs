@@ -8,13 +8,13 @@ use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::{Asker, Message};
 use crate::platform::network::Network;
 use crate::snapshot::Incoming;
 use heardof_net::ClientId;
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn time(&self) -> Time {
         Time { now: self.now, answer_delay: self.timing.answer_delay() }
     }

@@ -9,7 +9,7 @@ use crate::cluster::{Credentials, PROTOCOL};
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::operation::{Answer, OperationError, Outcome};
 use crate::progress::{Heartbeat, Role};
 
@@ -65,7 +65,7 @@ struct Weakest {
     member: Option<usize>,
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn format_report(&self) -> FormatReport {
         FormatReport {
             state: self.replica.membership.formats(),

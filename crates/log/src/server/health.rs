@@ -8,7 +8,7 @@ use super::{Protocol, Server, warm_up};
 use crate::cluster::formats::ENDING_PROTOCOL;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::obstacle::Obstacle;
 use crate::ordering::choice::{self, Decision};
 use crate::progress::{Health, Load, Progress, Role, VersionReport, VersionSurvey};
@@ -17,11 +17,11 @@ use heardof_core::Pid;
 use heardof_node::lineage::is_majority;
 
 /// How many slots the state has. A replica has caught up only when its state has.
-fn executed<S: StateMachine>(replica: &Replica<S>) -> u64 {
+fn executed<S: InnerMachine>(replica: &Replica<S>) -> u64 {
     replica.machine().deferred_from().unwrap_or(replica.applied())
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// The members in their order, and then the learners.
     pub(super) fn progress(&self) -> Vec<Progress> {
         let lags = self.table.lags(self.role(), self.replica.applied(), self.now);

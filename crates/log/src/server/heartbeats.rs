@@ -10,14 +10,15 @@ use super::founders::Finding;
 use super::identity::Route;
 use super::serving::backlog::Kind;
 use super::{Protocol, Server};
+use crate::Event;
 use crate::cluster::PROTOCOL;
 use crate::error::MachineStep;
+use crate::machine::InnerMachine;
 use crate::machine::Milestone;
 use crate::machine::founding::ignored_initial_state;
 use crate::message::Message;
 use crate::platform::network::Network;
 use crate::progress::{Callee, Epoch, Heartbeat, Progress, Role, Sender};
-use crate::{Event, StateMachine};
 use heardof_net::ClientId;
 
 /// How often each replica is asked, in nanoseconds.
@@ -45,7 +46,7 @@ impl Schedule {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     #[cold]
     pub(super) fn beat(&mut self, clients: &mut impl Network) {
         self.histories.set_timeout(self.timing.timeout() + self.timing.allowance());

@@ -29,7 +29,7 @@ use crate::cluster::{Charter, ClusterId, Credentials, Mismatch};
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::Message;
 use crate::obstacle::Obstacle;
 use crate::platform::network::Network;
@@ -115,7 +115,7 @@ impl Identity {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Whether the messages of a replica with these credentials count. Only the earliest release
     /// sends messages before any heartbeat.
     #[inline]

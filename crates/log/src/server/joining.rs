@@ -10,7 +10,7 @@ use crate::cluster::members::{CHANGE_TIMEOUT, Change};
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::Message;
 use crate::platform::network::Network;
 use heardof_net::NetError;
@@ -46,7 +46,7 @@ pub(super) struct Joining {
     has_asked: bool,
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn is_joiner(&self) -> bool {
         self.replica.is_learner() && self.disk.is_some() && !self.changes.is_retired
     }

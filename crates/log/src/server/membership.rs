@@ -6,7 +6,7 @@ use super::{Protocol, Server};
 use crate::cluster::members::{CHANGE_TIMEOUT, Member, Members};
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::Message;
 use crate::platform::network::Network;
 use crate::progress::{Heartbeat, Progress, Role};
@@ -33,7 +33,7 @@ pub(super) struct Changes {
 }
 
 impl Changes {
-    pub(super) fn new<S: StateMachine>(replica: &Replica<S>, has_disk: bool) -> Changes {
+    pub(super) fn new<S: InnerMachine>(replica: &Replica<S>, has_disk: bool) -> Changes {
         let is_joiner = replica.membership.ticket().is_some_and(|ticket| ticket.admitted.is_none());
         let may_redirect = is_joiner || !replica.is_learner();
         Changes {
@@ -78,7 +78,7 @@ impl fmt::Display for Refusal {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn answer_members(&mut self, to: ClientId) {
         // A removed replica exits on this answer, so the change has to survive a crash here.
         if self.credentials_at(to).is_none() || self.has_durable_state() {

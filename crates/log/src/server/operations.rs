@@ -15,7 +15,7 @@ use crate::cluster::members::{CHANGE_TIMEOUT, Change};
 use crate::config::settings::{Settings, StopCondition};
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::{FaultCell, SnapshotWriter, StateMachine};
+use crate::machine::{FaultCell, InnerMachine, SnapshotWriter};
 use crate::message::Message;
 use crate::operation::{Action, Answer, Control, OperationError, Outcome, WAIT, format_answer};
 use crate::platform::environment::Environment;
@@ -186,7 +186,7 @@ fn send_text(clients: &mut impl Network, to: ClientId, text: &str) {
     clients.write(to, |out| Message::Text(text).encode(out));
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     #[inline]
     pub(super) fn operate(&mut self, clients: &mut impl Network) {
         if self.operations.reloads.as_ref().is_some_and(|is_due| is_due()) {

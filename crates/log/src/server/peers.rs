@@ -13,7 +13,7 @@ use crate::cluster::directory::{Directory, Endpoints};
 use crate::cluster::members::Members;
 use crate::config::settings::{Listen, Settings};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::{HELLO, MAX_MESSAGE_BYTES, Message, hello};
 use crate::platform::network::Network;
 use heardof_core::Pid;
@@ -123,7 +123,7 @@ impl Peers {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Where the node sends its votes, by process id, and where it listens. That of a learner calls
     /// no other.
     pub(crate) fn peer_endpoints(&self) -> Vec<Endpoint> {

@@ -4,7 +4,7 @@
 
 use super::{Protocol, Server};
 use crate::events::Event;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::machine::programs::{Needs, Peer, ProgramReport, Query, Rank, Reply, Survey};
 use crate::message::Message;
 use crate::obstacle::Obstacle;
@@ -75,7 +75,7 @@ impl Programs {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn hear_program(&mut self, who: usize, report: Option<ProgramReport>) {
         let is_new = self.programs.hear(who, report);
         if let Some((theirs, own)) = report.zip(self.replica.machine().program())

@@ -2,7 +2,7 @@
 //! entries end. The rules are in `replica/reads/question.rs`.
 
 use super::{Protocol, Server};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::Message;
 use crate::platform::network::Network;
 use crate::replica::RunEnd;
@@ -24,7 +24,7 @@ impl UnansweredPolls {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Answers the polls, and prepares the own ones of this turn. `end` is that of a live run that
     /// was scanned after the last sync; a run that is frozen or has stopped has none.
     #[inline]

@@ -11,7 +11,7 @@ use super::{Protocol, Server};
 use crate::cluster::directory::Directory;
 use crate::cluster::members::Members;
 use crate::config::settings::Settings;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::{Message, hello};
 use crate::platform::network::Network;
 use crate::progress::Heartbeat;
@@ -102,7 +102,7 @@ impl Target {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn send_scouts(&mut self, clients: &mut impl Network) {
         let Some(charter) = self.replica.charter() else { return };
         let answering = self.peers.others().filter(|who| self.table.is_answering(*who, self.now));

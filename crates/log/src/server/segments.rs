@@ -19,7 +19,7 @@ use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{RoundEntry, Seat};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::SegmentNode;
 use crate::ordering::life::{self, Life, Stored};
 use crate::ordering::segment::{Cause, Segment};
@@ -83,7 +83,7 @@ pub(crate) struct Segmented<'a, S, F: Protocol> {
     pub(crate) failure: Option<String>,
 }
 
-impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
+impl<'a, S: InnerMachine, F: Protocol> Segmented<'a, S, F> {
     pub(crate) fn new(server: &'a mut Server<S, F>) -> Self {
         Segmented {
             thrift: Thrift::new(server.members.list.len()),
@@ -358,7 +358,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
     }
 }
 
-impl<S: StateMachine, F: Protocol> App<Slots> for Segmented<'_, S, F> {
+impl<S: InnerMachine, F: Protocol> App<Slots> for Segmented<'_, S, F> {
     fn join(&mut self, slot: InstanceId) -> Join<Slots> {
         self.server.join(slot)
     }
@@ -373,7 +373,7 @@ impl<S: StateMachine, F: Protocol> App<Slots> for Segmented<'_, S, F> {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
+impl<S: InnerMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
     fn turn(&mut self, node: &mut Node<Slots>, now: u64) -> bool {
         while let Some((from, frame)) = self.server.histories.next_released() {
             if !self.take_frame(now, from, &frame) {

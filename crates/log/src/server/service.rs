@@ -7,7 +7,7 @@ use super::{Protocol, Server, catch_up};
 use crate::batch::Batch;
 use crate::disk::Disk;
 use crate::events::Event;
-use crate::machine::{StateMachine, TurnStep};
+use crate::machine::{InnerMachine, TurnStep};
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_net::{
@@ -18,7 +18,7 @@ use heardof_node::{Alarm, App, InstanceId, Join, Node};
 use std::path::PathBuf;
 use std::time::Duration;
 
-impl<S: StateMachine, F: Protocol> App<SlotVoting<Batch>> for Server<S, F> {
+impl<S: InnerMachine, F: Protocol> App<SlotVoting<Batch>> for Server<S, F> {
     fn join(&mut self, instance: InstanceId) -> Join<SlotVoting<Batch>> {
         self.replica.join(instance)
     }
@@ -33,7 +33,7 @@ impl<S: StateMachine, F: Protocol> App<SlotVoting<Batch>> for Server<S, F> {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Gives the times of a turn to the histograms.
     pub(super) fn measure_turn(&mut self, times: TurnTimes) {
         // A turn sends its answers before it syncs.
@@ -49,7 +49,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     fn extensions(&mut self) -> Extensions {
         let mut extensions = Extensions::default();
         extensions.certificates = self.operations.control.certificates.clone();

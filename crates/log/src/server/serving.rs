@@ -18,7 +18,7 @@ use super::{Protocol, Server};
 use crate::config::settings::Settings;
 use crate::disk::Disk;
 use crate::events::Event;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::{Asker, Message};
 use crate::platform::network::Network;
 use crate::replica::WINDOW;
@@ -126,7 +126,7 @@ impl Outgoing {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// A replica asks for the log from this slot on.
     pub(super) fn serve_log(&mut self, to: ClientId, slot: u64, asker: Asker) {
         if let Asker::Replacing { resumed } = asker

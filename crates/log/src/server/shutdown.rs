@@ -4,7 +4,7 @@
 use super::{Protocol, Server};
 use crate::config::settings::StopCondition;
 use crate::events::Event;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::handover::{self, Step};
 use heardof_core::Pid;
 
@@ -43,7 +43,7 @@ impl Shutdown {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Whether the replica was asked to end, and may: no client waits for an answer, and another
     /// replica leads.
     pub(super) fn has_ended(&mut self) -> bool {

@@ -9,7 +9,7 @@ use super::{Protocol, Server};
 use crate::cluster::holders::Claim;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::{Milestone, StateMachine};
+use crate::machine::{InnerMachine, Milestone};
 use crate::message::{Message, PeerState};
 use crate::platform::network::Network;
 use crate::replica::{ForwardReason, Incarnations};
@@ -81,7 +81,7 @@ impl Startup {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Asks the other replicas how far they are, and then for the slots to pass that keep this
     /// replica from taking part.
     pub(super) fn ask_peers(&mut self, clients: &mut impl Network) {

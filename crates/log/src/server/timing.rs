@@ -14,7 +14,7 @@ use super::catch_up::Time;
 use super::topology::{Facts, Topology, Urgency};
 use super::{Protocol, Server};
 use crate::batch::Batch;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::progress::Heartbeat;
 use crate::replica::Access;
 use heardof_algorithms_log::SlotVoting;
@@ -426,7 +426,7 @@ impl Timing {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     #[inline]
     pub(super) fn update_timing(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         self.timing.peers.send_keepalives(now, |to| node.send_keepalive(to));

@@ -9,7 +9,7 @@
 //! those of [`Replica::snapshot`]. The state at the source is frozen: after a lost connection it is
 //! written again, and sent from the receiver's position.
 
-use crate::machine::{FaultCell, SnapshotReader, SnapshotWriter, StateMachine};
+use crate::machine::{FaultCell, InnerMachine, SnapshotReader, SnapshotWriter};
 use crate::message::Message;
 use crate::platform::environment::{Environment, Job, Worker, lock};
 use crate::replica::Replica;
@@ -58,7 +58,7 @@ pub(crate) struct StateSource {
 }
 
 impl StateSource {
-    pub(crate) fn new<S: StateMachine>(replica: &Replica<S>, id: u64) -> StateSource {
+    pub(crate) fn new<S: InnerMachine>(replica: &Replica<S>, id: u64) -> StateSource {
         let fault = FaultCell::default();
         StateSource {
             slot: replica.snapshot_slot(),
@@ -364,7 +364,7 @@ mod tests {
     use heardof_core::Pid;
 
     /// A replica that has applied so many slots, with a command each.
-    fn replica<S: StateMachine + Default>(
+    fn replica<S: InnerMachine + Default>(
         slots: u64,
         command: impl Fn(u64) -> Vec<u8>,
     ) -> Replica<S> {
@@ -379,7 +379,7 @@ mod tests {
 
     /// What comes of the state of a replica at another one, if the connection ends after each so
     /// many messages, and one byte of that part is changed.
-    fn arrives<S: StateMachine + Default>(
+    fn arrives<S: InnerMachine + Default>(
         replica: &Replica<S>,
         breaks: usize,
         changed: Option<usize>,

@@ -5,7 +5,7 @@
 //! has reported the current version.
 
 use super::{Protocol, Server};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::Message;
 use crate::platform::network::Network;
 use crate::replica::Replica;
@@ -34,7 +34,7 @@ impl Versions {
     }
 
     /// See [`ReplicaHandle::version`](super::ReplicaHandle::version).
-    pub(super) fn of<S: StateMachine>(&self, replica: &Replica<S>) -> Option<u32> {
+    pub(super) fn of<S: InnerMachine>(&self, replica: &Replica<S>) -> Option<u32> {
         match replica.machine().version() {
             // It has only just started, and there may be a log.
             0 if !replica.knows_log() => None,
@@ -44,7 +44,7 @@ impl Versions {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Asks the replicas that have not answered that they are of this version, while it matters.
     pub(super) fn ask_for_versions(&mut self, clients: &mut impl Network) {
         if self.versions.awaited && self.versions.of(&self.replica).is_some() {

@@ -8,10 +8,11 @@ use super::lines::{Call, Lines, remote_of};
 use super::oracle::{Oracle, View};
 use super::volume::Volume;
 use super::{CLIENT_PORT, MS, PEER_PORT};
+use crate::machine::InnerMachine;
 use crate::ordering::Orderings;
 use crate::platform::environment::lock;
 use crate::server::Segmented;
-use crate::{Batch, Protocol, Release, Server, StateMachine};
+use crate::{Batch, Protocol, Release, Server};
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
@@ -168,7 +169,7 @@ impl Driver {
 }
 
 impl crate::run::Driver for Driver {
-    async fn serve<S: StateMachine, F: Protocol>(
+    async fn serve<S: InnerMachine, F: Protocol>(
         &self,
         server: &mut Server<S, F>,
         cluster: &Cluster,
@@ -236,7 +237,7 @@ struct Process<'a, 's, S, F: Protocol> {
     syncs: u64,
 }
 
-impl<S: StateMachine, F: Protocol> Process<'_, '_, S, F> {
+impl<S: InnerMachine, F: Protocol> Process<'_, '_, S, F> {
     /// Shows the replica to the oracle and to the world.
     fn observe(&mut self) {
         let Driver { host, machine, oracle, .. } = self.driver;
@@ -266,7 +267,7 @@ impl<S: StateMachine, F: Protocol> Process<'_, '_, S, F> {
     }
 }
 
-impl<'a, 's, S: StateMachine, F: Protocol> Io for Process<'a, 's, S, F> {
+impl<'a, 's, S: InnerMachine, F: Protocol> Io for Process<'a, 's, S, F> {
     type Node = Serving<'a, SlotVoting<Batch>, Segmented<'s, S, F>>;
     type Error = NetError;
 
@@ -322,7 +323,7 @@ impl<'a, 's, S: StateMachine, F: Protocol> Io for Process<'a, 's, S, F> {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Platform for Process<'_, '_, S, F> {
+impl<S: InnerMachine, F: Protocol> Platform for Process<'_, '_, S, F> {
     /// When it begins and ends.
     type Probe = Range<u64>;
 
@@ -477,7 +478,7 @@ impl<'a> Connections<'a> {
         }
     }
 
-    fn read<S: StateMachine, F: Protocol>(&mut self, server: &mut Segmented<'_, S, F>) {
+    fn read<S: InnerMachine, F: Protocol>(&mut self, server: &mut Segmented<'_, S, F>) {
         let network = &self.driver.network;
         for end in std::mem::take(&mut self.unread) {
             let Some(&client) =

@@ -6,9 +6,10 @@ use super::digest::{self, Effect};
 use super::ledger::{Answer, Command, ID_LIFETIME, extend_hash};
 use super::lockstep::Recordings;
 use crate::batch::Record;
+use crate::machine::InnerMachine;
 use crate::ordering::segment::{Cause, Marker, OrderingId, Segment};
 use crate::replica::WINDOW;
-use crate::{Applied, Batch, Entry, Member, Members, Replica, RequestId, StateMachine};
+use crate::{Applied, Batch, Entry, Member, Members, Replica, RequestId};
 use heardof_linear::{Object, Operation, broken};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::num::NonZeroU64;
@@ -46,7 +47,7 @@ pub(super) struct View {
 }
 
 impl View {
-    pub(super) fn of<S: StateMachine>(
+    pub(super) fn of<S: InnerMachine>(
         replica: &Replica<S>,
         live_instances: usize,
         is_ready: bool,
@@ -203,7 +204,7 @@ impl Oracle {
 
     /// The lost directory may vote within a window of what it has applied. Two votes of a member in
     /// one slot rarely lead to two decisions, so the overlap itself is checked.
-    fn check_new_place<S: StateMachine>(&mut self, host: usize, replica: &Replica<S>, first: u64) {
+    fn check_new_place<S: InnerMachine>(&mut self, host: usize, replica: &Replica<S>, first: u64) {
         let Some(lost) = self.forgotten.remove(&host) else { return };
 
         // From slot 0, it founds another log or joins in a later epoch.
@@ -215,7 +216,7 @@ impl Oracle {
     }
 
     /// Checks what a replica has applied since the view `before`.
-    pub(super) fn observe<S: StateMachine>(
+    pub(super) fn observe<S: InnerMachine>(
         &mut self,
         host: usize,
         replica: &Replica<S>,

@@ -26,9 +26,9 @@ use crate::machine::programs::{
     Attestation, Deployment, Needs, ProgramReport, Query, Reply, Survey,
 };
 use crate::machine::waivers::WaiverReport;
-use crate::machine::{FaultCell, Milestone, Standstill, TurnStep};
+use crate::machine::{FaultCell, InnerMachine, Milestone, Standstill, TurnStep};
 use crate::platform::environment::Environment;
-use crate::{Fault, Frozen, SnapshotReader, SnapshotWriter, StateMachine};
+use crate::{Fault, Frozen, SnapshotReader, SnapshotWriter};
 use backlog::{Backlog, Call, Outcome};
 use burden::Burden;
 use heardof_lean::SortedSet;
@@ -61,7 +61,7 @@ struct Summary {
 }
 
 impl Summary {
-    fn of(machine: &dyn StateMachine) -> Summary {
+    fn of(machine: &dyn InnerMachine) -> Summary {
         Summary {
             reads_need_time: machine.reads_need_time(),
             used_version: machine.used_version(),
@@ -208,7 +208,7 @@ impl<S: Replicated> Keeper<S> {
     /// Calls the machine after the backlog, in the worker. `None` if a fault or a panic comes first.
     fn promise<T: Send + 'static>(
         &mut self,
-        call: impl FnOnce(&mut dyn StateMachine) -> T + Send + 'static,
+        call: impl FnOnce(&mut dyn InnerMachine) -> T + Send + 'static,
     ) -> Promise<T> {
         let (promise, job) = self.loan.promise(call);
         self.backlog.push(Call::Job(job));
@@ -261,21 +261,9 @@ impl<S: Replicated> Lender<S> {
     fn settled(&self) -> RefMut<'_, Machine<S>> {
         RefMut::map(self.keeper.borrow_mut(), Keeper::settle)
     }
-
-    /// Makes a call that may replace the state.
-    fn replace<T>(&mut self, call: impl FnOnce(&mut Machine<S>) -> T) -> T {
-        let keeper = self.keeper.get_mut();
-        let machine = keeper.settle();
-        let result = call(machine);
-
-        keeper.executed = machine.slot;
-        keeper.needs.sources.clear();
-        keeper.choose_thread(0, keeper.env.system.monotonic_time());
-        result
-    }
 }
 
-impl<S: Replicated> StateMachine for Lender<S> {
+impl<S: Replicated> InnerMachine for Lender<S> {
     #[inline]
     fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
         let keeper = self.keeper.get_mut();
@@ -331,7 +319,7 @@ impl<S: Replicated> StateMachine for Lender<S> {
         keeper.is_behind().then_some(keeper.executed)
     }
 
-    /// [`run_deferred`](StateMachine::run_deferred) reports that of a deferred call, with its slot.
+    /// [`run_deferred`](InnerMachine::run_deferred) reports that of a deferred call, with its slot.
     #[inline]
     fn fault(&self) -> Option<&Fault> {
         self.fault.get().filter(|_| self.activity.unless_lent().is_some())
@@ -370,10 +358,6 @@ impl<S: Replicated> StateMachine for Lender<S> {
         }))
     }
 
-    fn snapshot_writer(&self) -> SnapshotWriter {
-        self.reporting_writer(FaultCell::default())
-    }
-
     fn snapshot(&self, out: &mut Vec<u8>) {
         self.settled().snapshot(out);
     }
@@ -386,12 +370,15 @@ impl<S: Replicated> StateMachine for Lender<S> {
         self.settled().snapshot_reader()
     }
 
-    fn restore(&mut self, snapshot: &[u8]) -> bool {
-        self.replace(|machine| machine.restore(snapshot))
-    }
-
     fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
-        self.replace(|machine| machine.adopt(reader))
+        let keeper = self.keeper.get_mut();
+        let machine = keeper.settle();
+        let is_complete = machine.adopt(reader);
+
+        keeper.executed = machine.slot;
+        keeper.needs.sources.clear();
+        keeper.choose_thread(0, keeper.env.system.monotonic_time());
+        is_complete
     }
 
     fn note_milestone(&mut self, milestone: Milestone) {

@@ -13,7 +13,7 @@ use crate::handle::stopped::{Description, Stopped};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::Digest;
 use crate::machine::programs::{Attestation, Rank};
-use crate::machine::{FaultCell, StateMachine};
+use crate::machine::{FaultCell, InnerMachine};
 use crate::note::Notes;
 use crate::program_id::ProgramId;
 use std::panic::{AssertUnwindSafe, catch_unwind};

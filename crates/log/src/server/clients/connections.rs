@@ -3,7 +3,7 @@
 use super::freshness::Freshness;
 use super::sessions::SessionPool;
 use crate::cluster::Credentials;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::Message;
 use crate::platform::network::Network;
 use crate::replica::Replica;
@@ -63,7 +63,7 @@ pub(crate) struct Flow {
 
 impl Flow {
     /// Gives a client a session.
-    pub(crate) fn new<S: StateMachine>(
+    pub(crate) fn new<S: InnerMachine>(
         client: ClientId,
         sessions: &mut SessionPool,
         replica: &Replica<S>,
@@ -167,7 +167,7 @@ impl<C> Connections<C> {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Reads again from clients that were held, once half of what they may have under way is
     /// answered. The one that was served longest ago goes first: a few may fill all there is.
     pub(crate) fn listen_again(&mut self, clients: &mut impl Network) {

@@ -11,7 +11,7 @@
 use super::connections::Flow;
 use super::handle::{Calls, Handle, ServerState};
 use crate::events::Event;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::platform::network::Network;
 use crate::replica::Answered;
 use crate::server::{Protocol, Requests, Server};
@@ -55,7 +55,7 @@ impl Sessions {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Gives the program its sessions, before the first client has one.
     pub(crate) fn begin_embedded(&mut self, clients: &mut impl Network) {
         if self.embedded.is_some() {

@@ -4,7 +4,7 @@ use super::connections::{Connections, Flow, WAITING};
 use super::waiting::Waiting;
 use crate::batch::MAX_COMMAND;
 use crate::disk::Disk;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::meters::{RequestKind, Stopwatch};
 use crate::metrics::Metrics;
 use crate::progress::Health;
@@ -47,7 +47,7 @@ pub(crate) struct ServerState<'a> {
 }
 
 impl<'a> ServerState<'a> {
-    pub(crate) fn of<S: StateMachine, C>(
+    pub(crate) fn of<S: InnerMachine, C>(
         replica: &Replica<S>,
         versions: &Versions,
         disk: Option<&Disk>,
@@ -75,7 +75,7 @@ pub(crate) struct Calls {
     pub(crate) woken: Vec<(ClientId, Wake)>,
 }
 
-impl<S: StateMachine> ReplicaHandle for Handle<'_, S> {
+impl<S: InnerMachine> ReplicaHandle for Handle<'_, S> {
     #[inline]
     fn submit(&mut self, command: &[u8]) {
         self.calls.refused |= command.len() > MAX_COMMAND;

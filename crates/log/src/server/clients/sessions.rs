@@ -10,7 +10,7 @@
 //! Orphans are dropped only while no own command is applied. So a client may send many commands and
 //! close at once, however long the log needs for them.
 
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::replica::Replica;
 use heardof_net::ClientId;
 
@@ -49,7 +49,7 @@ impl SessionPool {
     }
 
     /// The client of this session has gone.
-    pub(crate) fn leave<S: StateMachine>(
+    pub(crate) fn leave<S: InnerMachine>(
         &mut self,
         session: u32,
         replica: &mut Replica<S>,
@@ -71,7 +71,7 @@ impl SessionPool {
     /// Frees orphans, and drops the commands of the old ones. Returns whether the own commands have
     /// stood still for long.
     #[cold]
-    pub(crate) fn review<S: StateMachine>(
+    pub(crate) fn review<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
         timeout: u64,
@@ -101,7 +101,7 @@ impl SessionPool {
     }
 
     /// Drops the open commands of these sessions, which have no client any more.
-    pub(crate) fn abandon<S: StateMachine>(&mut self, sessions: &[u32], replica: &mut Replica<S>) {
+    pub(crate) fn abandon<S: InnerMachine>(&mut self, sessions: &[u32], replica: &mut Replica<S>) {
         if !sessions.is_empty() {
             self.free.extend(replica.abandon(sessions));
         }

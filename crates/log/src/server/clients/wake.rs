@@ -2,12 +2,12 @@
 
 use super::connections::{Connection, Connections};
 use super::handle::{Calls, Handle, ServerState};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::platform::network::Network;
 use crate::server::{Protocol, Server, Wake};
 use heardof_net::ClientId;
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Wakes the clients for which there may be something, and those whose time is over. Returns
     /// whether any of them tries.
     pub(crate) fn wake_waiting(&mut self) -> bool {

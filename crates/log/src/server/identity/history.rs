@@ -13,7 +13,7 @@
 //! a restart. A heartbeat also precedes each request for the log, so its answer arrives before the slots.
 
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::platform::network::Network;
 use crate::progress::Heartbeat;
 use crate::server::{Protocol, Server};
@@ -152,7 +152,7 @@ impl Histories {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// A log has no hash before its charter, and so none while a member runs release 0.1.1.
     pub(in crate::server) fn checks_histories(&self) -> bool {
         self.replica.history_before(self.replica.applied()).is_some()

@@ -13,7 +13,7 @@
 
 use crate::cluster::Charter;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::progress::{Heartbeat, Progress};
 use crate::server::{Protocol, Server};
 use heardof_core::value::digest_bytes;
@@ -33,7 +33,7 @@ pub(super) fn members_of(beat: &Heartbeat) -> &[Progress] {
     &beat.replicas[..beat.epoch.map_or(0, |epoch| epoch.members.min(beat.replicas.len()))]
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Whether this replica may adopt the charter in the heartbeat of a member.
     pub(super) fn recognises(&self, charter: &Charter, beat: &Heartbeat, route: Route) -> bool {
         if self.has_founded(charter) {

@@ -8,7 +8,7 @@ use super::Route;
 use crate::cluster::occupant::{Caller, Doubt};
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::Message;
 use crate::progress::Heartbeat;
 use crate::server::{Protocol, Server};
@@ -59,7 +59,7 @@ impl Rivals {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Takes the heartbeat of a replica that has called, unless that is a rival or foreign.
     pub(in crate::server) fn hear_call(&mut self, from: ClientId, beat: &Heartbeat) {
         let before = self.rivals.0.remove(&from);

@@ -5,13 +5,13 @@ use super::Segmented;
 use crate::batch::Batch;
 use crate::cluster::formats::ENDING_PROTOCOL;
 use crate::events::Event;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::ending::{End, StoredVote, Vote};
 use crate::ordering::fallback::{Decision, Facts};
 use crate::ordering::segment::Cause;
 use crate::server::{Protocol, Server};
 
-impl<S: StateMachine, F: Protocol> Segmented<'_, S, F> {
+impl<S: InnerMachine, F: Protocol> Segmented<'_, S, F> {
     pub(crate) fn is_frozen(&self) -> bool {
         self.server.fallback.is_frozen(self.first(), self.stored())
     }

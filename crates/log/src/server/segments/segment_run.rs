@@ -10,7 +10,7 @@ use crate::batch::Batch;
 use crate::disk::Disk;
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{RoundEntry, Seat};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::ordering::segment::Cause;
 use crate::ordering::{Batches, SegmentNode};
 use crate::replica::{Replica, RunEnd};
@@ -69,7 +69,7 @@ type BatchIds = Vec<(u64, u64)>;
 
 /// Most turns find no batch at all, which is quicker to see.
 #[inline]
-fn has_uncommitted<S: StateMachine>(replica: &Replica<S>) -> bool {
+fn has_uncommitted<S: InnerMachine>(replica: &Replica<S>) -> bool {
     replica.has_offers() && replica.uncommitted().next().is_some()
 }
 
@@ -141,7 +141,7 @@ impl SegmentRun {
     }
 
     /// Enters the first round. That round has the request already.
-    pub(super) fn start<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) {
+    pub(super) fn start<S: InnerMachine>(&mut self, replica: &mut Replica<S>, now: u64) {
         let (me, n) = replica.place();
         if !replica.membership.voters().is_empty() {
             // Otherwise each segment would wait for a silent member anew.
@@ -163,7 +163,7 @@ impl SegmentRun {
 
     /// No round waits long for a slow member: it gets a delegate for its commands, and can fetch the
     /// log.
-    pub(super) fn update_needed_turn<S: StateMachine>(&mut self, replica: &Replica<S>) {
+    pub(super) fn update_needed_turn<S: InnerMachine>(&mut self, replica: &Replica<S>) {
         let has_delegate = replica.forwards_to() != self.seat.me;
         self.meter().set_needed_turn(if has_delegate {
             NeededTurn::None
@@ -207,7 +207,7 @@ impl SegmentRun {
     }
 
     /// Reads the new committed entries. All members see the same first seal, by prefix agreement.
-    pub(super) fn scan<S: StateMachine>(
+    pub(super) fn scan<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
     ) -> Result<(), RunError> {
@@ -245,7 +245,7 @@ impl SegmentRun {
     }
 
     /// Applies the durable batches. The error is the slot before which they differ from the log.
-    pub(super) fn apply<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), u64> {
+    pub(super) fn apply<S: InnerMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), u64> {
         while let Some(batch) = self.proposer.pop_durable() {
             let agrees = replica.commit(self.next_slot, batch);
             self.next_slot += 1;
@@ -257,7 +257,7 @@ impl SegmentRun {
     }
 
     /// Gives the node the replica's request, if it is new or has had its chance.
-    pub(super) fn offer<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) {
+    pub(super) fn offer<S: InnerMachine>(&mut self, replica: &mut Replica<S>, now: u64) {
         if let Some(proposal) = self.next_proposal(replica, now) {
             self.proposer.propose(&mut *self.node, now, proposal);
         }
@@ -275,7 +275,7 @@ impl SegmentRun {
 
     /// The request that is to replace the open one, if any.
     #[inline]
-    fn next_proposal<S: StateMachine>(
+    fn next_proposal<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
         now: u64,
@@ -333,7 +333,7 @@ impl SegmentRun {
     }
 
     /// A member with a request seals, so that it has the first request of the next segment, too.
-    fn is_full<S: StateMachine>(&self, replica: &Replica<S>) -> bool {
+    fn is_full<S: InnerMachine>(&self, replica: &Replica<S>) -> bool {
         let (me, n) = replica.place();
         let max_rounds = MIN_ROUNDS.max(self.max_bytes / BYTES_PER_ROUND);
         let rounds = self.node.round().unwrap_or(0);

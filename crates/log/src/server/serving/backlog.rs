@@ -9,7 +9,7 @@
 //! cases the backlog asks for a *pace*, which each replica enforces with its [brake](super::brake).
 
 use super::spool::Spool;
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::platform::environment::Environment;
 use crate::replica::{Block, Replica, WINDOW};
 use crate::server::transfer::STALL_TIMEOUT;
@@ -197,7 +197,7 @@ impl Backlog {
     /// Takes the blocks that the replica no longer retains, and frees what no receiver needs.
     /// `full_disks`: how often the journal has lacked space.
     #[cold]
-    pub(crate) fn turn<S: StateMachine>(
+    pub(crate) fn turn<S: InnerMachine>(
         &mut self,
         env: &Environment,
         replica: &mut Replica<S>,
@@ -231,7 +231,7 @@ impl Backlog {
         result
     }
 
-    fn spill<S: StateMachine>(
+    fn spill<S: InnerMachine>(
         &mut self,
         env: &Environment,
         replica: &mut Replica<S>,

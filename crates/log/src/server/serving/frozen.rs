@@ -1,6 +1,6 @@
 //! A snapshot that a thread writes once for all lagging replicas of earlier versions.
 
-use crate::machine::{Frozen, StateMachine};
+use crate::machine::{Frozen, InnerMachine};
 use crate::replica::Replica;
 use crate::snapshot::{PART, Snapshot};
 use std::sync::{Arc, OnceLock};
@@ -15,7 +15,7 @@ pub(crate) struct Shared {
 
 impl Shared {
     /// The state of now, and what writes it.
-    pub(crate) fn of<S: StateMachine>(replica: &Replica<S>) -> (Shared, Box<dyn FnOnce() + Send>) {
+    pub(crate) fn of<S: InnerMachine>(replica: &Replica<S>) -> (Shared, Box<dyn FnOnce() + Send>) {
         let (slot, state): (_, Frozen) = (replica.snapshot_slot(), replica.frozen());
         let shared = Shared { slot, written: Arc::default() };
         let written = shared.written.clone();

@@ -6,7 +6,7 @@
 
 use super::backlog::{Backlog, RECONNECT_TIMEOUT};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::InnerMachine;
 use crate::message::Message;
 use crate::platform::environment::Environment;
 use crate::platform::network::Network;
@@ -197,7 +197,7 @@ impl Streams {
     }
 }
 
-impl<S: StateMachine, F: Protocol> Server<S, F> {
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Offers a state that is frozen already if the log goes on from there, or else the present
     /// one. `resumed` is the id of the state that the receiver has in part.
     pub(crate) fn offer_stream(

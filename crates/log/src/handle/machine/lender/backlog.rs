@@ -1,13 +1,13 @@
 //! The calls of a state machine that a replica has deferred, in their order. For example, a slot
 //! with one record is `Time`, `EnterSlot`, `Record` and `LeaveSlot`.
 
-use crate::StateMachine;
 use crate::activity::Activity;
 use crate::handle::strings::Strings;
+use crate::machine::InnerMachine;
 use crate::machine::programs::{Needs, Peer, Reply, Survey};
 use std::any::Any;
 
-pub(super) type Job = Box<dyn FnOnce(&mut dyn StateMachine) + Send>;
+pub(super) type Job = Box<dyn FnOnce(&mut dyn InnerMachine) + Send>;
 
 pub(super) enum Call {
     Time(u64),
@@ -20,7 +20,7 @@ pub(super) enum Call {
 }
 
 impl Call {
-    pub(super) fn job(job: impl FnOnce(&mut dyn StateMachine) + Send + 'static) -> Call {
+    pub(super) fn job(job: impl FnOnce(&mut dyn InnerMachine) + Send + 'static) -> Call {
         Call::Job(Box::new(job))
     }
 
@@ -42,7 +42,7 @@ impl Call {
     }
 
     pub(super) fn hear(reply: Reply<'_>) -> Call {
-        fn hear(machine: &mut dyn StateMachine, reply: Reply<'_>) {
+        fn hear(machine: &mut dyn InnerMachine, reply: Reply<'_>) {
             machine.deployment().into_iter().for_each(|deployment| deployment.hear(reply));
         }
 
@@ -114,7 +114,7 @@ impl Outcome {
     pub(super) fn run(
         &mut self,
         mut calls: Strings<Call>,
-        machine: &mut dyn StateMachine,
+        machine: &mut dyn InnerMachine,
         activity: &Activity,
     ) {
         calls.drain(|record, call| {
@@ -131,7 +131,7 @@ impl Outcome {
         &mut self,
         call: Call,
         record: &[u8],
-        machine: &mut dyn StateMachine,
+        machine: &mut dyn InnerMachine,
         activity: &Activity,
     ) {
         match call {

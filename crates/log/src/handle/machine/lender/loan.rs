@@ -2,12 +2,12 @@
 //! and `end` returns the machine with the outcome.
 
 use super::backlog::{Call, Job, Outcome};
-use crate::StateMachine;
 use crate::activity::Thread;
 use crate::handle::executor::Replicated;
 use crate::handle::machine::Machine;
 use crate::handle::requests::Requests;
 use crate::handle::strings::Strings;
+use crate::machine::InnerMachine;
 use crate::platform::environment::{System, Worker, lock};
 use std::cell::{OnceCell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -129,11 +129,11 @@ impl<S: Replicated> Loan<S> {
     /// A job that makes this call. A panic fails only the promise.
     pub(super) fn promise<T: Send + 'static>(
         &self,
-        call: impl FnOnce(&mut dyn StateMachine) -> T + Send + 'static,
+        call: impl FnOnce(&mut dyn InnerMachine) -> T + Send + 'static,
     ) -> (Promise<T>, Job) {
         let result = Arc::new(Mutex::new(None));
         let promise = Promise { result: result.clone(), worker: self.worker().clone() };
-        let job = move |machine: &mut dyn StateMachine| {
+        let job = move |machine: &mut dyn InnerMachine| {
             let value = catch_unwind(AssertUnwindSafe(|| call(machine))).ok();
             *lock(&result) = value;
         };
