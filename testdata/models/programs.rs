@@ -1,4 +1,4 @@
-//! The model of `crates/log/src/handle/lineage.rs`: clients see only the results of the reference
+//! The model of `crates/log/src/deployment/lineage.rs`: clients see only the results of the reference
 //! program. It holds with late messages and restarts, and each run may have another program.
 //!
 //! Process 0 stands for the decided log. Its slot 0 has a command, and every later slot a takeover,

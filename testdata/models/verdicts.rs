@@ -1,4 +1,4 @@
-//! The model of `crates/log/src/handle/panics/inquiry.rs`: a command that panics is left out only if
+//! The model of `crates/log/src/deployment/panics/inquiry.rs`: a command that panics is left out only if
 //! no run has given an answer that depends on it. It holds with late messages and restarts, and each
 //! run may have another program.
 //!

@@ -2,9 +2,10 @@
 
 mod import;
 
+use crate::apply::machine::Machine;
 use crate::config::settings::Settings;
 use crate::erased::BoxedMachine;
-use crate::handle::{Launcher, Machine};
+use crate::handle::Launcher;
 use crate::platform::environment::Environment;
 use crate::program_id::ProgramId;
 use crate::{

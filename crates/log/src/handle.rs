@@ -1,92 +1,42 @@
 //! The handle of a replica in this process.
 
-mod aborted;
-mod answering;
-mod answers;
-mod blocking;
-mod claim;
-mod clock;
-mod command;
-mod completed;
-mod contents;
-mod digest;
-mod disk_state;
-mod earlier_digest;
-mod entries;
-mod error;
-mod executor;
-mod fault;
-mod founding;
-mod gate;
-mod group;
-mod head;
-mod in_memory;
 mod latencies;
 mod launcher;
-mod lineage;
 mod local;
-mod machine;
-mod on_disk;
 mod operations;
-mod panics;
-mod pending;
-mod progress;
-mod questions;
 mod queue;
 mod reads;
-mod request;
-mod request_id;
-mod requests;
 mod running_read;
-mod snapshot;
-mod stamp;
-mod state;
 mod status;
-mod stopped;
-mod strings;
 mod subscription;
 #[cfg(test)]
 mod tests;
-mod version;
-mod vetting;
-mod waiters;
-mod warnings;
 
-pub use command::MAX_PROPOSAL;
-pub use disk_state::{Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError, ViewOnDisk};
-pub use error::{Error, RequestError, SubscriptionError};
-pub use executor::Replicated;
-pub(crate) use fault::message;
-#[cfg(any(test, feature = "testing"))]
-pub(crate) use fault::{StateFault, StorageStep};
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use launcher::machine_at_rest;
 pub(crate) use launcher::{Launcher, with_machine};
 pub use local::LocalReplica;
-pub(crate) use machine::Machine;
 pub use operations::Operation;
-pub use pending::Pending;
 pub use queue::MAX_QUEUED;
 pub use reads::Stale;
-pub use request::Request;
-pub use request_id::RequestId;
 pub use running_read::is_read_abandoned;
-pub use state::{Answers, Entry, State};
 pub use status::{Status, Watch};
 pub use subscription::{Applied, Subscription};
-pub use waiters::Waiters;
 
+use crate::apply::executor::{Executor, Replicated};
 use crate::config::settings::Settings;
 use crate::encoding::{Format, encode_command, encode_noting_buffers};
+use crate::request::answers::Block;
+use crate::request::error::{Error, RequestError};
+use crate::request::pending::Pending;
+use crate::request::request_id::{Attempt, RequestId, Tag};
+use crate::request::requests::Proposal;
+use crate::request::{Reply, Request};
+use crate::state::command::{MAX_PROPOSAL, RecordKind};
+use crate::state::digest::CommandDigest;
+use crate::state::stamp;
 use crate::{Address, Config, Metrics, Start};
-use answers::Block;
-use command::RecordKind;
-use digest::CommandDigest;
-use executor::Executor;
-use queue::{Batch, Queue};
-use request::Reply;
-use request_id::{Attempt, Tag};
-use requests::Proposal;
+use queue::{ProposalBatch, Queue};
 use std::cell::RefCell;
 use std::sync::Arc;
 
@@ -241,7 +191,7 @@ impl<S: Replicated> Log<S> {
         let mut answers = Vec::with_capacity(commands.size_hint().0);
         let mut block = Block::new();
         let mut scratch = Scratch::take();
-        let mut batch = Batch::new(&self.0.0, commands.size_hint().0);
+        let mut batch = ProposalBatch::new(&self.0.0, commands.size_hint().0);
 
         while let Some(command) = commands.next() {
             // An iterator without a size gets blocks that double.
@@ -267,7 +217,7 @@ impl<S: Replicated> Log<S> {
 
     /// Like [`submit`](Log::submit), but a command with this id is executed only once. After a
     /// [transient](RequestError::is_transient) error, submit the same command with the same id
-    /// again, at any replica: it gets the first answer. [`State::ANSWERS`] says how long ids are
+    /// again, at any replica: it gets the first answer. [`ANSWERS`](crate::State::ANSWERS) says how long ids are
     /// kept.
     pub fn submit_once(&self, id: &RequestId, command: S::Command) -> Request<S::Answer> {
         let (reply, request) = Request::new();
@@ -367,7 +317,7 @@ impl<S: Replicated> Log<S> {
         Subscription::resume(self, after)
     }
 
-    /// The [version](State::VERSION) as which this replica proposes now: the newest one that all
+    /// The [version](crate::State::VERSION) as which this replica proposes now: the newest one that all
     /// replicas understand, unless [`Config::propose_as`] is set. While a member does not answer,
     /// it is the newest one in the log. `None` if commands wait until the replica is ready.
     pub fn command_version(&self) -> Option<u16> {

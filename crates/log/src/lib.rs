@@ -78,12 +78,14 @@
 
 mod activity;
 pub mod admin;
+mod apply;
 mod backup;
 #[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
 pub mod batch;
 mod builder;
 mod cluster;
 mod config;
+mod deployment;
 mod disk;
 mod elapsed;
 mod encoding;
@@ -112,6 +114,7 @@ mod progress;
 mod remedies;
 #[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
 pub mod replica;
+mod request;
 mod run;
 #[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
 pub mod server;
@@ -124,9 +127,12 @@ pub mod simulation;
 pub mod snapshot;
 #[cfg(feature = "sqlite")]
 pub mod sqlite;
+mod state;
 mod stored;
+mod strings;
 
 pub use activity::Hang;
+pub use apply::executor::Replicated;
 pub use backup::{Backup, BackupError};
 #[doc(inline)]
 pub use batch::MAX_COMMAND;
@@ -137,14 +143,8 @@ pub use cluster::formats::{Formats, Release, UnknownRelease};
 pub use cluster::members::{Member, Members};
 pub use config::{Config, Setup, certificate_names};
 pub use events::Event;
-pub use handle::{
-    Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError,
-};
-pub use handle::{Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError, ViewOnDisk};
-pub use handle::{
-    Entry, Error, LocalReplica, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch,
-};
-pub use handle::{Operation, Stale, is_read_abandoned};
+pub use handle::{Applied, LocalReplica, Log, MAX_QUEUED, Operation, Stale, Status, Subscription};
+pub use handle::{Watch, is_read_abandoned};
 pub use heardof_net::{Address, SharedThread};
 pub use heardof_node::{Unproved, UnprovedCause};
 pub use machine::{
@@ -155,6 +155,10 @@ pub use metrics::{Metrics, Sample};
 pub use operation::OperationError;
 pub use ordering::{Batches, Ordering};
 pub use progress::{Health, Progress, Role};
+pub use request::Request;
+pub use request::error::{Error, RequestError, SubscriptionError};
+pub use request::pending::Pending;
+pub use request::request_id::RequestId;
 pub use run::{Copies, Inspection, RestoreError, Restored};
 pub use run::{Start, join, recover, run, run_as};
 #[doc(inline)]
@@ -162,6 +166,11 @@ pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wak
 #[cfg(any(test, feature = "testing"))]
 #[doc(inline)]
 pub use simulation::testing;
+pub use state::command::MAX_PROPOSAL;
+pub use state::disk_state::{
+    Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError, ViewOnDisk,
+};
+pub use state::{Answers, Entry, State};
 
 // A plain `doc(hidden)` would exempt the internals from the check of the API, and from the lint for
 // missing documentation.

@@ -7,8 +7,8 @@ use crate::{Error, Pending};
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::{Mutex, MutexGuard};
 
-pub use crate::handle::Waiters;
 pub use crate::hex::{from_hex, to_hex};
+pub use crate::request::waiters::Waiters;
 pub use heardof_algorithms_log::PROOFS;
 
 /// Gives the answer of a [`Pending`]. If it is dropped, the answer is [`Error::Unknown`].
@@ -59,5 +59,5 @@ pub fn random_number() -> u64 {
 
 /// The message of a panic.
 pub fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
-    crate::handle::message(panic)
+    crate::state::fault::message(panic)
 }

@@ -2,3 +2,5 @@
 //! other module knows the old layout.
 //!
 //! The data of every release must open whole. `testdata/releases` has samples.
+
+pub(crate) mod earlier_digest;

@@ -1,7 +1,7 @@
 //! The model of the rule by which the log leaves out a command that panics, and the type that
 //! implements it.
 
-#[path = "../../../../crates/log/src/handle/panics/inquiry.rs"]
+#[path = "../../../../crates/log/src/deployment/panics/inquiry.rs"]
 #[expect(dead_code, reason = "the model has one command, and no recovery or heartbeats")]
 mod inquiry;
 

@@ -1,8 +1,8 @@
 //! Times the requests of the handles, from the numbers that each turn takes and leaves open. For
 //! example, if 10 commands were taken and 3 are open, the oldest 7 have ended.
 
-use super::questions::{Ended, Freshness, Question};
 use crate::meters::{Meters, RequestKind, Stopwatch};
+use crate::request::questions::{Ended, Freshness, Question};
 use std::sync::Arc;
 
 /// The queue of the commands. Reads of different freshness overtake each other, so each kind has a

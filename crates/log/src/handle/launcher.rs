@@ -1,22 +1,23 @@
 //! Starts the replica of a typed state. What does not depend on its type is in plain functions, so
 //! that it is [compiled once](crate::erased).
 
-use super::entries::Entries;
-use super::executor::{Executor, Replicated};
 use super::local::Running;
-use super::machine::{Lender, Machine};
-use super::queue::{Program, Queue};
-use super::requests::Requests;
-use super::version::ProposedVersion;
-use super::{Error, LocalReplica, Log, Pending, message};
+use super::queue::{Embedding, Queue};
+use super::{Error, LocalReplica, Log, Pending};
 use crate::Start;
+use crate::apply::entries::Entries;
+use crate::apply::executor::{Executor, Replicated};
+use crate::apply::machine::{Lender, Machine};
 use crate::config::abort_warning;
 use crate::config::settings::Settings;
 use crate::erased::{BoxedMachine, BoxedProtocol};
 use crate::error::ReplicaError;
 use crate::machine::InnerMachine;
 use crate::platform::environment::{Environment, thread};
+use crate::request::requests::Requests;
+use crate::request::version::ProposedVersion;
 use crate::run::{Admission, Driver, replicate};
+use crate::state::fault::message;
 use heardof_net::Scheduler;
 use std::cell::RefCell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -49,7 +50,7 @@ impl Parts {
         let version = ProposedVersion::new(S::Executor::VERSION, queue.settings.propose_as);
         let requests = Rc::new(RefCell::new(Requests::new(env.system.clone(), version)));
         let stamps = S::Executor::stamps(&state);
-        let program = Program::new(queue.clone(), requests.clone(), env.system.clone(), stamps);
+        let program = Embedding::new(queue.clone(), requests.clone(), env.system.clone(), stamps);
 
         let machine = {
             let requests = requests.clone();

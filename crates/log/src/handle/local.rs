@@ -1,6 +1,6 @@
 //! A replica in the event loop of the application.
 
-use super::blocking::NoBlocking;
+use crate::request::blocking::NoBlocking;
 use heardof_net::{PolledNode, Scheduler};
 use std::time::Duration;
 use std::{fmt, io};

@@ -1,8 +1,8 @@
 //! Operating a cluster through a handle: `log.transfer_leadership("b").await?`.
 
-use super::blocking::assert_may_block;
 use super::{Log, Replicated};
 use crate::operation::{Action, Answer, OperationError, Outcome};
+use crate::request::blocking::assert_may_block;
 use crate::{Backup, Progress};
 use std::future::{Future, IntoFuture};
 use std::path::Path;

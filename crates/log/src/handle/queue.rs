@@ -1,22 +1,22 @@
 //! The queue from handles in any thread to the replica's thread.
 
-use super::blocking::may_block;
-use super::claim::Claim;
-use super::clock::Moment;
-use super::entries::Entries;
-use super::executor::Executor;
 use super::latencies::Latencies;
-use super::pending::{Pending, Sender};
-use super::questions::Question;
-use super::requests::{CatchUp, Proposal, REQUEST_BYTES, Requests};
-use super::stamp::{Allowed, Stamps};
 use super::status::{Board, Measured, Status};
-use super::strings::Strings;
-use super::waiters::Waiters;
 use crate::activity::{Hang, Observer};
+use crate::apply::entries::Entries;
+use crate::apply::executor::Executor;
 use crate::config::settings::Settings;
 use crate::encoding::Format;
 use crate::platform::environment::System;
+use crate::request::blocking::may_block;
+use crate::request::claim::Claim;
+use crate::request::clock::Moment;
+use crate::request::pending::{Pending, Sender};
+use crate::request::questions::Question;
+use crate::request::requests::{CatchUp, Proposal, REQUEST_BYTES, Requests};
+use crate::request::waiters::Waiters;
+use crate::state::stamp::{Allowed, Stamps};
+use crate::strings::Strings;
 use crate::{Embedded, Protocol, ReplicaHandle};
 use crate::{Error, Health, Log, Replicated, RequestError};
 use heardof_net::Waker;
@@ -31,7 +31,7 @@ use std::time::Duration;
 /// the log makes progress. It is refused after ten seconds without progress, and after one if the
 /// replica reaches no majority.
 pub const MAX_QUEUED: usize = 128 << 20;
-/// So many bytes of a [`Batch`] enter the queue with one lock.
+/// So many bytes of a [`ProposalBatch`] enter the queue with one lock.
 const BATCH_BYTES: usize = 16 << 10;
 const STALL_TIMEOUT: Duration = Duration::from_secs(10);
 const STALL_TIMEOUT_WITHOUT_MAJORITY: Duration = Duration::from_secs(1);
@@ -96,16 +96,16 @@ enum IfFull {
 
 /// Commands of one caller that enter the queue together. The replica is woken when this is dropped:
 /// an earlier wake-up would spread them over more syncs.
-pub(crate) struct Batch<'a, S: Replicated> {
+pub(crate) struct ProposalBatch<'a, S: Replicated> {
     queue: &'a Queue<S>,
     commands: Proposals<S>,
 }
 
-impl<'a, S: Replicated> Batch<'a, S> {
+impl<'a, S: Replicated> ProposalBatch<'a, S> {
     pub(crate) fn new(queue: &'a Queue<S>, expected: usize) -> Self {
         let commands =
             Strings::with_capacity(expected.min(BATCH_BYTES / REQUEST_BYTES), REQUEST_BYTES);
-        Batch { queue, commands }
+        ProposalBatch { queue, commands }
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
@@ -132,7 +132,7 @@ impl<'a, S: Replicated> Batch<'a, S> {
     }
 }
 
-impl<S: Replicated> Drop for Batch<'_, S> {
+impl<S: Replicated> Drop for ProposalBatch<'_, S> {
     fn drop(&mut self) {
         self.flush();
         self.queue.wake();
@@ -355,7 +355,7 @@ fn wake<S: Replicated>(mut waiting: MutexGuard<'_, Waiting<S>>) {
 }
 
 /// The program's side of the replica's loop.
-pub(crate) struct Program<S: Replicated> {
+pub(crate) struct Embedding<S: Replicated> {
     queue: Arc<Queue<S>>,
     requests: Rc<RefCell<Requests<S::Answer>>>,
     /// Changes places with the queue, so that both keep their memory.
@@ -380,20 +380,20 @@ enum Opening {
     Done,
 }
 
-impl<S: Replicated> Program<S> {
+impl<S: Replicated> Embedding<S> {
     pub(crate) fn new(
         queue: Arc<Queue<S>>,
         requests: Rc<RefCell<Requests<S::Answer>>>,
         system: Arc<dyn System>,
         stamps: Stamps,
-    ) -> Program<S> {
+    ) -> Embedding<S> {
         if queue.entries.are_kept() {
             let entries = queue.entries.clone();
             requests.borrow_mut().questions.put(Question::barrier(move || entries.confirm()));
         }
         queue.waiting().system = Some(system.clone());
         requests.borrow_mut().meters = queue.settings.meters.clone();
-        Program {
+        Embedding {
             latencies: Latencies::new(queue.settings.meters.clone()),
             queue,
             requests,
@@ -518,7 +518,7 @@ fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
     };
 }
 
-impl<S: Replicated> Embedded for Program<S> {
+impl<S: Replicated> Embedded for Embedding<S> {
     fn begin(&mut self, waker: Waker) {
         self.is_forgotten = true;
         self.queue.waiting().waker = Some(waker);
@@ -605,7 +605,7 @@ impl<S: Replicated> Embedded for Program<S> {
     }
 }
 
-impl<S: Replicated> Protocol for Program<S> {
+impl<S: Replicated> Protocol for Embedding<S> {
     type Connection = ();
 
     /// Only replicas have something to say at this port.

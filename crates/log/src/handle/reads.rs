@@ -7,12 +7,14 @@
 //! | `read_snapshot` | a majority; on disk also the end of the open batch | the caller's thread |
 //! | `read_stale` | nothing | the replica's thread |
 //!
-//! A worker takes the place of the replica's thread while the state is [lent](super::machine::Lender).
+//! A worker takes the place of the replica's thread while the state is [lent](crate::apply::machine::Lender).
 
-use super::disk_state::{OnDisk, ViewOnDisk};
-use super::questions::{Admits, Freshness, Question};
-use super::request::Reply;
-use super::{Error, Log, Pending, Replicated, State, Subscription, message, running_read};
+use super::{Error, Log, Pending, Replicated, Subscription, running_read};
+use crate::request::Reply;
+use crate::request::questions::{Admits, Freshness, Question};
+use crate::state::State;
+use crate::state::disk_state::{OnDisk, ViewOnDisk};
+use crate::state::fault::message;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The result of [`Log::read_stale`].

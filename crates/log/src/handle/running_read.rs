@@ -1,9 +1,9 @@
 //! The read that runs on this thread. A long one polls [`is_read_abandoned`], for example in the
 //! progress handler of a database.
 
-use super::claim::Claim;
 use crate::Error;
 use crate::activity::Activity;
+use crate::request::claim::Claim;
 use std::cell::RefCell;
 use std::sync::Arc;
 

@@ -1,10 +1,10 @@
 //! The status of a replica.
 
-use super::pending::Pending;
-use super::requests::Counters;
-use super::waiters::Waiters;
 use crate::meters::Meters;
 use crate::obstacle::Obstacle;
+use crate::request::pending::Pending;
+use crate::request::requests::Counters;
+use crate::request::waiters::Waiters;
 use crate::{Error, Figures, Hang, Health, Metrics, Progress};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,12 +1,12 @@
 //! Follows the commands that a replica applies.
 
 use super::Log;
-use super::entries::{Entries, Label, Next};
-use super::error::SubscriptionError;
-use super::executor::{Executor, Replicated};
-use super::pending::Pending;
-use super::state::Entry;
+use crate::apply::entries::{Entries, Label, Next};
+use crate::apply::executor::{Executor, Replicated};
 use crate::encoding::decode_command;
+use crate::request::error::SubscriptionError;
+use crate::request::pending::Pending;
+use crate::state::Entry;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::atomic::{AtomicBool, Ordering};

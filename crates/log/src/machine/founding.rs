@@ -16,11 +16,11 @@ pub(crate) struct InitialDigest {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FoundingReport {
     digest: Option<InitialDigest>,
-    standing: Standing,
+    confirmation: Confirmation,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Standing {
+enum Confirmation {
     /// It is only what the program passes.
     Proposed,
     /// The cluster has begun with it.
@@ -35,15 +35,15 @@ impl InitialDigest {
 
 impl FoundingReport {
     pub(crate) fn proposed(digest: Option<InitialDigest>) -> FoundingReport {
-        FoundingReport { digest, standing: Standing::Proposed }
+        FoundingReport { digest, confirmation: Confirmation::Proposed }
     }
 
     pub(crate) fn confirmed(self) -> FoundingReport {
-        FoundingReport { standing: Standing::Confirmed, ..self }
+        FoundingReport { confirmation: Confirmation::Confirmed, ..self }
     }
 
     pub(crate) fn is_confirmed(self) -> bool {
-        self.standing == Standing::Confirmed
+        self.confirmation == Confirmation::Confirmed
     }
 
     /// Whether the two states are certainly the same.
@@ -58,7 +58,7 @@ impl FoundingReport {
     }
 
     /// Takes the words after `founding`.
-    pub(crate) fn parse(standing: &str, digest: &str) -> Option<FoundingReport> {
+    pub(crate) fn parse(confirmation: &str, digest: &str) -> Option<FoundingReport> {
         let digest = match digest.split_once(':') {
             Some((layout, value)) => {
                 Some(InitialDigest::new(layout.parse().ok()?, value.parse().ok()?))
@@ -66,18 +66,18 @@ impl FoundingReport {
             None => None,
         };
         let report = FoundingReport::proposed(digest);
-        Some(if standing == "confirmed" { report.confirmed() } else { report })
+        Some(if confirmation == "confirmed" { report.confirmed() } else { report })
     }
 }
 
 impl fmt::Display for FoundingReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let standing = if self.is_confirmed() { "confirmed" } else { "proposed" };
+        let confirmation = if self.is_confirmed() { "confirmed" } else { "proposed" };
         match self.digest {
             Some(InitialDigest { layout, value }) => {
-                write!(f, "founding {standing} {layout}:{value}")
+                write!(f, "founding {confirmation} {layout}:{value}")
             }
-            None => write!(f, "founding {standing} -"),
+            None => write!(f, "founding {confirmation} -"),
         }
     }
 }

@@ -4,7 +4,7 @@
 //!   program ID TERM RANK ORIGIN        for example: program 00c0ffee00c0ffee 4097 compared pending
 //! ```
 //!
-//! and only replicas that send it get a [`Query`]. The rules are in `handle/lineage.rs`.
+//! and only replicas that send it get a [`Query`]. The rules are in `deployment/lineage.rs`.
 
 use crate::obstacle::Obstacle;
 use crate::program_id::ProgramId;
@@ -89,7 +89,7 @@ pub(crate) struct Peer {
 
 /// What the server knows.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Survey<'a> {
+pub struct ProgramSurvey<'a> {
     pub(crate) peers: &'a [Peer],
     pub(crate) members: usize,
     /// The process id of this replica.
@@ -146,7 +146,7 @@ impl Needs {
 /// A typed state, as the server sees it.
 pub trait Deployment {
     /// Is called at least with each heartbeat.
-    fn review(&mut self, survey: &Survey<'_>) -> Needs;
+    fn review(&mut self, survey: &ProgramSurvey<'_>) -> Needs;
     /// Passes on the queries that are due, each with the process id of its receiver.
     fn ask(&mut self, send: &mut dyn FnMut(usize, Query<'_>));
     /// `None` until it is an authority that has come so far.

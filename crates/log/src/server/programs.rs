@@ -5,7 +5,7 @@
 use super::{Protocol, Server};
 use crate::events::Event;
 use crate::machine::InnerMachine;
-use crate::machine::programs::{Needs, Peer, ProgramReport, Query, Rank, Reply, Survey};
+use crate::machine::programs::{Needs, Peer, ProgramReport, ProgramSurvey, Query, Rank, Reply};
 use crate::message::Message;
 use crate::obstacle::Obstacle;
 use crate::platform::network::Network;
@@ -98,7 +98,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let peer = |(&who, &report)| Peer { who, name: self.name(who), report };
         let peers = Vec::from_iter(answering.map(peer));
 
-        let survey = Survey {
+        let survey = ProgramSurvey {
             peers: &peers,
             members: self.replica.place().1,
             me: self.me.index(),

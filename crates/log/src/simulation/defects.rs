@@ -1,7 +1,7 @@
 //! What is wrong with the simulated store of a host, for example an error from its third `commit`.
 
 use crate::StorageError;
-use crate::handle::StorageStep;
+use crate::state::fault::StorageStep;
 use std::collections::BTreeSet;
 use std::ops::Range;
 

@@ -11,11 +11,11 @@ use super::oracle::Coverage;
 use super::orderings::orderings_named;
 use super::world::{Crash, Shape, World};
 use crate::Error;
-use crate::handle::StateFault;
 use crate::machine::programs::Rank;
 use crate::operation::Action;
 use crate::progress::Heartbeat;
 use crate::replica::RETAINED;
+use crate::state::fault::StateFault;
 use heardof_sim::platform::{Limits, MS, Random};
 
 /// How long a rollout waits for a member, and the longest time until the rollback.

@@ -8,9 +8,9 @@ use super::world::{Crash, World};
 use super::{MS, TIMEOUT};
 use crate::OperationError;
 use crate::error::ReplicaError;
-use crate::handle::{StateFault, StorageStep};
 use crate::operation::Action;
 use crate::platform::environment::lock;
+use crate::state::fault::{StateFault, StorageStep};
 
 /// Enough for a comparison of the contents and for the heartbeats that follow.
 const COMPARISON_TIME: u64 = 1200 * MS;

@@ -6,8 +6,8 @@ use super::volume::{Commits, Volume};
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT};
 use crate::error::ReplicaError;
-use crate::handle::StateFault;
 use crate::platform::environment::lock;
+use crate::state::fault::StateFault;
 
 /// Whether a start has failed because the store does not belong to the data directory.
 fn is_refusal(error: &ReplicaError) -> bool {

@@ -8,7 +8,7 @@ use super::defects::Deviation;
 use super::digest::{self, Effect};
 use super::ledger::{Answer, Command, Ledger};
 use super::volume::Mount;
-use crate::handle::StorageStep;
+use crate::state::fault::StorageStep;
 use crate::{
     Answers, Commit, Damaged, DiskSnapshot, DiskState, Entry, Log, OnDisk, Pending, State,
     StorageError, ViewOnDisk,

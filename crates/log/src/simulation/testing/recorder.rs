@@ -8,7 +8,7 @@ use super::failure::{Cause, Failure};
 use super::value::{Value, difference};
 use crate::Entry;
 use crate::encoding::decode_command;
-use crate::handle::message;
+use crate::state::fault::message;
 use heardof_sim::platform::Random;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

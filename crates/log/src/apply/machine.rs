@@ -1,0 +1,494 @@
+//! A state as the log replicates it: each command is executed once, one that panics changes
+//! nothing, and one that cannot be decoded stops the replica.
+
+mod deployment;
+mod exceptions;
+mod inner;
+mod lender;
+mod restart;
+mod verdicts;
+
+pub(crate) use lender::Lender;
+
+use super::completed::{Found, Horizon};
+use super::entries::{Entries, Label, first_index};
+use super::executor::{Execution, Executor, Failure, Replicated, check_version};
+use super::founding::Founding;
+use super::head::{DROPPED_PARTS, Head};
+use super::warnings::Warnings;
+use crate::activity::{Activity, PanicHook, Position, Restart};
+use crate::cluster::SKIPPED_SLOTS;
+use crate::config::settings::Settings;
+use crate::deployment::aborted::Aborted;
+use crate::deployment::lineage::{Lineage, Program};
+use crate::deployment::panics::Previewed;
+use crate::deployment::vetting::Vetting;
+use crate::encoding::{DecodeError, Format, command_format, decode_command, encode_cbor_command};
+use crate::injected_bug::{Bug, injected};
+use crate::machine::programs::TERM_PROTOCOL;
+use crate::machine::{FaultCell, InnerMachine};
+use crate::note::Notes;
+use crate::platform::environment::Environment;
+use crate::program_id::ProgramId;
+use crate::request::error::{Error, RequestError};
+use crate::request::questions::View;
+use crate::request::request_id::Tag;
+use crate::request::requests::Requests;
+use crate::state::Entry;
+use crate::state::command::{CommandId, Record, RecordKind};
+use crate::state::digest::{answer_digest, had_positional, pair, words};
+use crate::state::fault::{StateFault, StorageStep};
+use crate::state::group;
+use deployment::Dealings;
+use heardof_lean::{SortedMap, SortedSet};
+use restart::Records;
+use std::any::type_name;
+use std::borrow::Cow;
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+use verdicts::Cause;
+
+type Outcome<S> = Result<<S as Replicated>::Answer, RequestError>;
+
+type SharedRequests<S> = Rc<RefCell<Requests<<S as Replicated>::Answer>>>;
+
+/// The state machine that the replica executes. It has another `R` only between two threads.
+pub(crate) struct Machine<S: Replicated, R = SharedRequests<S>> {
+    head: Head,
+    executor: S::Executor,
+    requests: R,
+    entries: Arc<Entries>,
+    /// The slot that is being applied, and the index of its last record so far.
+    slot: u64,
+    index: u64,
+    /// No executed command has a greater index.
+    last_command: u64,
+    /// Whether that slot has moved the clock of the log, and whether the next one does.
+    is_slot_timed: bool,
+    has_clock_moved: bool,
+    /// The time from which that clock has moved last.
+    previous_time: u64,
+    previewed: Previewed,
+    /// The indices that a recovery leaves out, and whether a command had each.
+    skips: SortedMap<u64, bool>,
+    /// Both are `None` without a data directory.
+    aborted: Option<Aborted>,
+    records: Option<Records>,
+    lineage: Lineage,
+    /// False while those five need no attention.
+    has_exceptions: bool,
+    dealings: Dealings,
+    /// It executes the commands in its journals.
+    is_replaying: bool,
+    /// The indices of the commands that no run has answered, by the word of the operator.
+    unanswered: SortedSet<u64>,
+    founding: Founding,
+    activity: Arc<Activity>,
+    has_voided: bool,
+    fault: FaultCell,
+    warnings: Warnings,
+    env: Environment,
+}
+
+fn decode<S: Replicated>(command: &[u8]) -> Result<S::Command, DecodeError> {
+    decode_command(S::Executor::without_stamp(command), S::Executor::RETIRED_FIELDS, &mut |_| ())
+}
+
+impl<S: Replicated> Machine<S> {
+    pub(crate) fn new(
+        env: &Environment,
+        state: S,
+        requests: Rc<RefCell<Requests<S::Answer>>>,
+        entries: Arc<Entries>,
+        settings: &Settings,
+    ) -> Machine<S> {
+        let activity = Arc::<Activity>::default();
+        let executor = S::Executor::new(state, env, &activity);
+        let events = settings.events.clone();
+        let warnings = Warnings::new(events.clone());
+
+        let restart = if S::Executor::IS_ON_DISK { Restart::Retries } else { Restart::LeavesOut };
+        let run = requests.borrow().incarnation;
+        let fault = requests.borrow().fault.clone();
+        let directory = settings.storage.as_ref().filter(|_| env.system.may_abort());
+        let aborted = directory.map(|directory| {
+            let hook = PanicHook::install(activity.clone(), events.clone(), restart, run);
+            Aborted::open(env.files.clone(), directory, run, hook)
+        });
+
+        let id = settings.program.unwrap_or_else(|| {
+            ProgramId(pair(env.system.executable(), ProgramId::named(type_name::<S>()).0))
+        });
+        let remedies = settings.remedies.clone().with_environment(id, &events);
+        let program = Program {
+            id,
+            hashes_answers: S::Executor::ANSWERS.1.is_some(),
+            accepts_changes: remedies.accepts_changed_results,
+        };
+
+        let words = |bytes: &[u8]| decode::<S>(bytes).map(|it| words(&it)).unwrap_or_default();
+        requests.borrow_mut().vetting = Vetting::new(words, env.system.monotonic_time());
+        let notes = Notes::of(env, settings);
+
+        let mut machine = Self {
+            head: Head::default(),
+            executor,
+            requests,
+            entries,
+            slot: 0,
+            index: 0,
+            last_command: 0,
+            is_slot_timed: false,
+            has_clock_moved: false,
+            previous_time: 0,
+            previewed: Previewed::default(),
+            skips: SortedMap::new(),
+            aborted,
+            records: notes.as_ref().map(|notes| Records::open(notes, id)),
+            lineage: Lineage::new(program),
+            has_exceptions: true,
+            dealings: Dealings::default(),
+            is_replaying: true,
+            unanswered: remedies.unanswered,
+            founding: Founding::new(notes.as_ref(), events),
+            activity,
+            has_voided: false,
+            fault,
+            warnings,
+            env: env.clone(),
+        };
+        match machine.executor.load() {
+            Ok(head) => {
+                machine
+                    .enter_slot(machine.executor.committed().map_or(0, |committed| committed.slot));
+                machine.take_head(head);
+                machine.founding.open(&mut machine.executor);
+            }
+            Err(fault) => machine.fault.set(fault),
+        }
+        machine
+    }
+
+    /// No replica of an earlier release will read the imported state.
+    pub(crate) fn begin_import(&mut self) {
+        self.requests.borrow_mut().format = Format::Cbor;
+        self.founding.forget_directory();
+    }
+
+    /// Executes a command that precedes the log.
+    pub(crate) fn import(
+        &mut self,
+        command: &S::Command,
+        number: u64,
+        time: u64,
+    ) -> Result<(), String> {
+        let mut bytes = vec![];
+        if let [.., Some(stamp)] = S::Executor::stamps(self.executor.state()) {
+            crate::state::stamp::write(stamp, &mut bytes);
+        }
+        encode_cbor_command(command, &mut bytes).map_err(|error| error.to_string())?;
+
+        let id = CommandId { incarnation: 0, number };
+        let entry = Entry { time: Duration::from_millis(time), version: S::Executor::VERSION };
+        match self.executor.apply(&bytes, Execution { id, entry, answers: 0 }, &mut |_| ()) {
+            Ok(_) => Ok(()),
+            Err(Failure::Panicked(message)) => Err(format!("it has panicked: {message}")),
+            Err(Failure::Fault(fault)) => Err(fault.to_string()),
+        }
+    }
+
+    /// The executor has a state that precedes the current slot, and this is its head.
+    fn take_head(&mut self, mut head: Head) {
+        let skipped = head.time.saturating_sub(self.head.time);
+        self.renew_inquiries(&head);
+
+        // After a recovery or a restore, subscribers may have seen commands that are gone, so none
+        // may resume.
+        let is_same_history =
+            |last: &u64| self.index.saturating_sub(*last) < first_index(SKIPPED_SLOTS - 1);
+        self.last_command = head.last_index.filter(is_same_history).unwrap_or(self.index);
+        self.entries.skip_to(self.last_command);
+
+        self.lineage.install(head.term.take(), self.last_command);
+        if !self.is_replaying {
+            self.lineage.note_fetched();
+        }
+        self.dealings.forget_state();
+        self.head = head;
+        self.follow_lineage();
+
+        let passed = self.records.as_mut().and_then(|records| records.skip_to(self.index));
+        if let Some(Err(fault)) =
+            passed.filter(|_| self.is_replaying).map(|it| self.check_answers(it))
+        {
+            self.fault.set(fault);
+        }
+
+        let mut requests = self.requests.borrow_mut();
+        let last =
+            self.head.proposers.get(&requests.incarnation).map_or(0, |proposer| proposer.last);
+        requests.took_over(last);
+        if last == 0 {
+            requests.took_over_as_stranger(skipped);
+        }
+        requests.clock.set_log_time(self.head.time);
+        requests.has_tag_2 = self.head.horizon.is_some();
+        requests.counters.ids = self.head.completed.len() as u64;
+    }
+
+    /// Executes a record, or those for which a group stands.
+    #[inline]
+    fn execute_all(&mut self, mut record: Record<'_>) -> Result<(), StateFault> {
+        check_version::<S::Executor>(record.version)?;
+        let is_group = record.kind == RecordKind::Group;
+        loop {
+            let next = if is_group { group::take(&mut record)? } else { record };
+            self.index += 1;
+            match self.head.collect(&next) {
+                Some(Cow::Borrowed(command)) if next.kind == RecordKind::Last => {
+                    let answer = |this: &Self, outcome| this.note_executed(&next, Some(outcome));
+                    self.run_then(&next, command, answer)?;
+                }
+                collected => self.execute_rare(next, collected)?,
+            }
+            if !is_group || record.bytes.is_empty() {
+                return if self.has_exceptions { self.review_exceptions() } else { Ok(()) };
+            }
+        }
+    }
+
+    /// Executes a record that is not simply a whole new command.
+    #[inline(never)]
+    fn execute_rare(
+        &mut self,
+        record: Record<'_>,
+        collected: Option<Cow<'_, [u8]>>,
+    ) -> Result<(), StateFault> {
+        let record = &record;
+        let answer = match (collected, record.kind) {
+            (Some(Cow::Owned(rest)), _) if rest.starts_with(&DROPPED_PARTS) => {
+                let why = "the parts of the command have reached the log more than a day apart";
+                Some(Err(Error::refused_for_now(why).into()))
+            }
+            (Some(verdict), RecordKind::Verdict) => {
+                self.judge(record.incarnation, &verdict).map(|()| None)?
+            }
+            (Some(takeover), RecordKind::Takeover) => {
+                self.take_over(record, &takeover).map(|()| None)?
+            }
+            (Some(tagged), RecordKind::Tagged) => Some(self.run_once(record, &tagged)?),
+            (Some(command), _) => Some(self.run(record, &command)?),
+            (None, _) => None,
+        };
+        self.note_executed(record, answer);
+        Ok(())
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn note_executed(&self, record: &Record<'_>, answer: Option<Outcome<S>>) {
+        let mut requests = self.requests.borrow_mut();
+        if !requests.doubts.is_empty() && answer.is_some() {
+            requests.doubts.inquiries.note_command(record.incarnation, record.number);
+        }
+        if record.incarnation == requests.incarnation {
+            requests.executed(record.number, answer);
+        }
+    }
+
+    /// Runs a command unless one with its request id has run. One that panics leaves no trace, so a
+    /// retry runs again.
+    #[inline(never)]
+    fn run_once(&mut self, record: &Record<'_>, tagged: &[u8]) -> Result<Outcome<S>, StateFault> {
+        let (tag, command) = Tag::read(tagged).ok_or(StateFault::UnknownRecord)?;
+        let keeping = S::Executor::ANSWERS.0.ok_or(StateFault::AnswersNotKept)?;
+        if tag.attempt.is_some() && self.head.horizon.is_none() {
+            self.begin_horizon(&tag);
+        }
+
+        match self.head.completed.look_up(&tag, self.head.horizon) {
+            Found::New => {}
+            Found::Executed(first) => {
+                let answer =
+                    first.answer_for(&tag, &|stored| self.had_digest(record, command, stored));
+                self.requests.borrow_mut().counters.repeated += u64::from(answer.is_ok());
+                return Ok(answer
+                    .and_then(|answer| (keeping.decode)(answer).ok_or(RequestError::AnswerLost)));
+            }
+            Found::Late => {
+                return Ok(Err(self.requests.borrow().late(record.number, tag.lifetime)));
+            }
+            Found::Refused(error) => return Ok(Err(error)),
+        }
+
+        let outcome = self.run(record, command)?;
+        if let Ok(answer) = &outcome {
+            self.head.completed.insert(&tag, (keeping.encode)(answer), self.head.time);
+            if !self.is_slot_timed {
+                self.head.completed.renew_later(&tag);
+            }
+            let mut requests = self.requests.borrow_mut();
+            // A kept answer is as final as one that was sent.
+            requests.answers += 1;
+            requests.counters.ids = self.head.completed.len() as u64;
+        } else if self.skips.contains_key(&self.index) {
+            // A retry would stop the cluster again.
+            self.head.completed.insert(&tag.of_another_command(), None, self.head.time);
+            self.head.completed.renew_later(&tag);
+        }
+        Ok(outcome)
+    }
+
+    #[cold]
+    fn begin_horizon(&mut self, tag: &Tag<'_>) {
+        let before = if self.is_slot_timed { self.previous_time } else { self.head.time };
+        self.head.horizon = Some(Horizon::first(tag, before, self.head.time));
+
+        let mut requests = self.requests.borrow_mut();
+        requests.has_tag_2 = true;
+        requests.format = Format::Cbor;
+    }
+
+    /// Whether an earlier version of the program has stored this digest for the command. Only the
+    /// replica that answers needs to know.
+    #[cold]
+    fn had_digest(&self, record: &Record<'_>, command: &[u8], stored: u64) -> bool {
+        let length = S::Executor::without_stamp(command).len();
+        S::Executor::VERSION > 1
+            && record.incarnation == self.requests.borrow().incarnation
+            && decode::<S>(command).is_ok_and(|decoded| had_positional(&decoded, length, stored))
+    }
+
+    #[inline(never)]
+    fn run(&mut self, record: &Record<'_>, command: &[u8]) -> Result<Outcome<S>, StateFault> {
+        self.run_then(record, command, |_, outcome| outcome)
+    }
+
+    /// Each branch calls `then` by itself, so that a plain answer is not moved like an error.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn run_then<T>(
+        &mut self,
+        record: &Record<'_>,
+        command: &[u8],
+        then: impl FnOnce(&Self, Outcome<S>) -> T,
+    ) -> Result<T, StateFault> {
+        let id = CommandId { incarnation: record.incarnation, number: record.number };
+        let entry = Entry { time: Duration::from_millis(self.head.time), version: record.version };
+        let encoded = S::Executor::without_stamp(command);
+        // Such a command proves that all members know format 2, and verdicts.
+        let is_upgraded = || matches!(command_format(encoded), Ok(Format::Cbor));
+        let answers = {
+            let mut requests = self.requests.borrow_mut();
+            if requests.format != Format::Cbor && is_upgraded() {
+                requests.format = Format::Cbor;
+            }
+            requests.counters.commands += 1;
+            requests.answers
+        };
+        if self.has_exceptions {
+            if let Some(error) = self.leave_out(id, is_upgraded()) {
+                return Ok(then(self, Err(error.into())));
+            }
+            self.begin_carefully()?;
+        }
+
+        self.activity.enter_command(self.index);
+        let mut report = |field: &str| self.warnings.unknown_field(field);
+        match self.executor.apply(command, Execution { id, entry, answers }, &mut report) {
+            Ok(answer) => {
+                self.note_finished()?;
+                self.last_command = self.index;
+                if let Some(hash) = S::Executor::ANSWERS.1
+                    && self.lineage.hashes_answers()
+                {
+                    self.lineage.add_answer(answer_digest(id, || hash(&answer, None)));
+                }
+                if self.has_exceptions {
+                    self.end_exception(id);
+                }
+                if self.entries.are_kept() {
+                    self.publish(Label { index: self.index, entry, id }, encoded);
+                }
+                Ok(then(self, Ok(answer)))
+            }
+            Err(Failure::Fault(fault)) if injected(Bug::UndecodableSkipped) => {
+                Ok(then(self, Err(Error::Refused(fault.to_string()).into())))
+            }
+            Err(Failure::Fault(fault)) => {
+                self.note_failure(&fault);
+                Err(fault)
+            }
+            Err(Failure::Panicked(message)) => {
+                self.note_finished()?;
+                self.end_carefully();
+                self.note_panic(id, &message, is_upgraded(), Cause::Panic);
+                Ok(then(self, Err(Error::Panicked(message).into())))
+            }
+        }
+    }
+
+    /// It precedes everything that shows the command to a client, so that no recovery skips a
+    /// command that was seen.
+    #[inline]
+    fn note_finished(&self) -> Result<(), StateFault> {
+        self.activity.leave_command(self.index).map_err(StateFault::StaleUnfinished)
+    }
+
+    /// A command that cannot be decoded needs another program, and is not recorded.
+    #[cold]
+    fn note_failure(&self, fault: &StateFault) {
+        if let StateFault::Storage(StorageStep::Apply, _) | StateFault::Fatal { .. } = fault {
+            let position = Position { slot: self.slot, index: self.index };
+            let stored = self.activity.unfinished.record(position, &|| true);
+            self.activity.unfinished.preserve();
+            self.warnings.failed(self.index, fault, stored);
+        }
+    }
+
+    /// Gives an executed command to subscribers. Like an answer, it waits for the verdicts on
+    /// earlier commands.
+    #[inline(never)]
+    fn publish(&mut self, label: Label, command: &[u8]) {
+        self.entries.push(label, command);
+        self.release_entries();
+    }
+
+    fn release_entries(&self) {
+        if !self.entries.are_kept() {
+            return;
+        }
+
+        let index = self.last_command;
+        let mut requests = self.requests.borrow_mut();
+        if requests.may_answer() {
+            self.entries.release(index);
+        } else {
+            let entries = self.entries.clone();
+            requests.hold(Box::new(move || entries.release(index)));
+        }
+    }
+
+    /// Lets reads see the state.
+    #[inline]
+    fn serve(&self, reads: impl FnOnce(&mut Requests<S::Answer>, View<'_>)) {
+        let view = View {
+            state: self.executor.state(),
+            last_index: self.last_command,
+            has_open_batch: self.executor.committed().is_some_and(|it| it.open_bytes > 0),
+            activity: &self.activity,
+        };
+
+        let outer = self.activity.enter_read();
+        reads(&mut self.requests.borrow_mut(), view);
+        self.activity.resume(outer);
+    }
+
+    /// What a snapshot or a commit stores as the index of the last command.
+    fn stored_index(&self) -> Option<u64> {
+        let is_readable = self.lineage.term().is_some()
+            || self.requests.borrow().protocol >= TERM_PROTOCOL
+            || self.entries.are_kept();
+        is_readable.then_some(self.last_command)
+    }
+}

@@ -1,0 +1,272 @@
+//! The calls that the replica makes of a typed state. For example, `apply` answers a read or executes
+//! a record.
+
+use super::Machine;
+use crate::activity::Activity;
+use crate::apply::entries::first_index;
+use crate::apply::executor::{Executor, Replicated};
+use crate::apply::head::Head;
+use crate::deployment::lineage::Fidelity;
+use crate::encoding::Format;
+use crate::injected_bug::{Bug, injected};
+use crate::machine::digests::{Digest, DigestJob, StorageDigests};
+use crate::machine::founding::FoundingReport;
+use crate::machine::programs::{Deployment, ProgramReport};
+use crate::machine::waivers::WaiverReport;
+use crate::machine::{Committed, FaultCell, InnerMachine, Milestone, Standstill};
+use crate::request::requests::{CatchUp, Requests};
+use crate::state::command::{Record, RecordKind};
+use crate::state::digest::pair;
+use crate::state::fault::StateFault;
+use crate::{Fault, SnapshotReader, SnapshotWriter};
+use heardof_lean::SortedSet;
+use std::sync::Arc;
+
+impl<S: Replicated> InnerMachine for Machine<S> {
+    fn apply(&mut self, command: &[u8], _answer: &mut Vec<u8>) {
+        let result = match Record::read(command) {
+            Some(record) if record.kind == RecordKind::Read => {
+                if record.incarnation == self.requests.borrow().incarnation {
+                    self.serve(|requests, view| requests.answer(record.number, view));
+                }
+                Ok(())
+            }
+            Some(record) => self.execute_all(record),
+            None => Err(StateFault::UnknownRecord),
+        };
+        result.unwrap_or_else(|fault| self.fault.set(fault));
+    }
+
+    #[inline]
+    fn fault(&self) -> Option<&Fault> {
+        self.fault.get()
+    }
+
+    fn needs_preview(&self) -> bool {
+        // A state on disk stops at a panic, so its log has no verdicts.
+        self.own_storage().is_none()
+    }
+
+    fn preview(&mut self, command: &[u8]) {
+        self.has_exceptions |= self.previewed.note(command);
+    }
+
+    fn activity(&self) -> Arc<Activity> {
+        self.activity.clone()
+    }
+
+    fn skip_commands(&mut self, indices: &SortedSet<u64>) -> bool {
+        self.skips = indices.iter().map(|index| (*index, false)).collect();
+        self.has_exceptions = true;
+        true
+    }
+
+    fn unmet_skip(&self) -> Option<u64> {
+        self.skips.iter().find_map(|(index, is_met)| (!is_met).then_some(*index))
+    }
+
+    fn is_read(&self, command: &[u8]) -> bool {
+        Record::is_read(command)
+    }
+
+    fn time(&mut self, now: u64) {
+        self.previous_time = std::mem::replace(&mut self.head.time, now);
+        self.has_clock_moved = self.previous_time < now;
+        let has_ids = S::Executor::ANSWERS.0.is_some() || !self.head.completed.is_empty();
+        if self.has_clock_moved && has_ids {
+            self.head.completed.expire(now, &mut self.head.horizon);
+            let mut requests = self.requests.borrow_mut();
+            requests.clock.set_log_time(now);
+            requests.counters.ids = self.head.completed.len() as u64;
+        }
+    }
+
+    fn clock_offset(&mut self, offset: i64) {
+        self.executor.set_clock_offset(offset);
+    }
+
+    /// A state sees the time only in its commands. But a replica that has been away needs it to date
+    /// its attempts, and takes any read as the sign that it has it.
+    fn reads_need_time(&self) -> bool {
+        !matches!(self.requests.borrow().catch_up, CatchUp::Level | CatchUp::Passed | CatchUp::Done)
+    }
+
+    fn used_version(&self) -> u16 {
+        self.executor.used_version()
+    }
+
+    fn program_version(&self) -> u32 {
+        S::Executor::VERSION.into()
+    }
+
+    fn has_voided(&self) -> bool {
+        self.has_voided
+    }
+
+    fn storage_digests(&self) -> Option<StorageDigests> {
+        self.executor.storage_digests()
+    }
+
+    fn digest_job(&mut self) -> Option<DigestJob> {
+        // Until the verdict, a repaired program has another state.
+        let is_exact = self.standstill().is_none() && self.lineage.fidelity() == Fidelity::Exact;
+        let job = is_exact.then(|| self.executor.digest())??;
+        if S::Executor::IS_ON_DISK {
+            return Some(job);
+        }
+
+        // Only equal programs have equal digests for equal states.
+        let layout = Some(pair(self.lineage.program().id.0, self.lineage.term_number()));
+        Some(Box::new(move || job().map(|digest| Digest { layout, ..digest })))
+    }
+
+    #[inline]
+    fn standstill(&self) -> Option<Standstill> {
+        self.requests.borrow().doubts.standstill()
+    }
+
+    fn waivers(&self) -> WaiverReport {
+        let requests = self.requests.borrow();
+        requests.doubts.waivers(|| requests.clock.monotonic_time())
+    }
+
+    fn hear_waivers(&self, report: &WaiverReport) {
+        report.own.inspect(|waiver| self.requests.borrow_mut().doubts.note_waiver(*waiver));
+
+        let run = self.requests.borrow().incarnation;
+        report.suspects.get(&run).inspect(|number| self.waive(**number));
+    }
+
+    fn founding(&self) -> Option<FoundingReport> {
+        Some(self.founding.report())
+    }
+
+    fn program(&self) -> Option<ProgramReport> {
+        Some(self.report())
+    }
+
+    fn deployment(&mut self) -> Option<&mut dyn Deployment> {
+        Some(self)
+    }
+
+    fn note_milestone(&mut self, milestone: Milestone) {
+        match milestone {
+            Milestone::Opened => {
+                self.founding.end_replay();
+                self.end_replay();
+            }
+            Milestone::Founded => {
+                let confirmed = self.founding.confirm(&mut self.executor);
+                let checked = confirmed.and_then(|()| self.founding.check());
+                checked.unwrap_or_else(|fault| self.fault.set(fault));
+            }
+            Milestone::Failed => {
+                let fault = self.fault.get().and_then(|fault| fault.downcast_ref());
+                if let Some(StateFault::MayBeAnswered { .. }) = fault {
+                    self.retry_aborted();
+                }
+                self.end_run();
+            }
+            Milestone::Closed => {
+                self.end_run();
+                self.store_state();
+            }
+        }
+    }
+
+    fn begin_history(&mut self, _now: u64) {
+        self.end_inquiries().unwrap_or_else(|fault| self.fault.set(fault));
+
+        // The program of the operator is the only one, so its state becomes the reference.
+        match (self.lineage.fidelity(), self.lineage.term()) {
+            (Fidelity::Spoiled(id), _) => self.fault.set(StateFault::ExecutedHere(id)),
+            (_, Some(term)) if self.lineage.unchecked() > 0 => {
+                self.warnings.results_unchecked(term.program, self.lineage.unchecked())
+            }
+            _ => {}
+        }
+        self.lineage.install(None, self.last_command);
+    }
+
+    fn snapshot(&self, out: &mut Vec<u8>) {
+        self.freeze()(out);
+    }
+
+    fn freeze(&self) -> crate::Frozen {
+        let write = self.reporting_writer(FaultCell::default());
+        Box::new(move |out| {
+            let before = out.len();
+            let is_whole = write(&mut |bytes| {
+                out.extend_from_slice(bytes);
+                true
+            });
+            // Without its state a snapshot is refused by every reader.
+            out.truncate(if is_whole { out.len() } else { before });
+        })
+    }
+
+    fn reporting_writer(&self, fault: FaultCell) -> SnapshotWriter {
+        if self.standstill().is_some() && !injected(Bug::DoubtfulStateCopied) {
+            fault.set(StateFault::AwaitsVerdict);
+            return Arc::new(|_| false);
+        }
+        if self.lineage.is_wrong() {
+            fault.set(StateFault::WrongState);
+            return Arc::new(|_| false);
+        }
+
+        let term = self.lineage.stored();
+        let head = Head { term, last_index: self.stored_index(), ..self.head.clone() };
+        let fault = if injected(Bug::FailedCopyStops) { self.fault.clone() } else { fault };
+        self.executor.writer(head, self.requests.borrow().format, fault)
+    }
+
+    fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
+        self.executor.reader()
+    }
+
+    fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
+        match self.executor.install(reader, self.slot) {
+            Ok((head, format)) => {
+                self.take_head(head);
+                self.serve(Requests::answer_awaiting);
+
+                let mut requests = self.requests.borrow_mut();
+                requests.counters.snapshots += 1;
+                if format == Format::Cbor {
+                    requests.format = format;
+                }
+                true
+            }
+            Err(_) if injected(Bug::RestoreUnchecked) => false,
+            Err(fault) => {
+                self.fault.set(fault);
+                false
+            }
+        }
+    }
+
+    #[inline]
+    fn enter_slot(&mut self, slot: u64) {
+        (self.slot, self.index) = (slot, first_index(slot));
+        self.entries.enter_slot(slot);
+        self.is_slot_timed = std::mem::take(&mut self.has_clock_moved);
+    }
+
+    #[inline]
+    fn own_storage(&self) -> Option<&Committed> {
+        self.executor.committed()
+    }
+
+    fn commit_own_storage(&mut self, committed: Committed) {
+        self.head.last_index = self.stored_index();
+        match self.executor.commit(&mut self.head, committed) {
+            Ok(()) => self.serve(Requests::answer_awaiting),
+            Err(fault) => self.fault.set(fault),
+        }
+    }
+
+    fn sync_own_storage(&mut self) {
+        self.executor.sync().unwrap_or_else(|fault| self.fault.set(fault));
+    }
+}

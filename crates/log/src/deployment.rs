@@ -1,0 +1,13 @@
+//! The rules that keep results stable while programs are replaced, and while commands panic. For
+//! example, the [`lineage`] says whether clients may see a state that a new program has replayed.
+//!
+//! The [machine](crate::apply::machine) carries their decisions out. What replicas tell each other
+//! about them is in [`crate::machine`], because the server transports it.
+
+pub(crate) mod aborted;
+pub(crate) mod gate;
+pub(crate) mod lineage;
+pub(crate) mod panics;
+pub(crate) mod progress;
+pub(crate) mod stopped;
+pub(crate) mod vetting;

@@ -1,0 +1,66 @@
+//! Translates a moment at this replica into the time of the log. For example, an attempt that was
+//! submitted a minute ago is dated a minute before the log's present time.
+//!
+//! The result errs towards the past: a date that is too early can only get an attempt refused,
+//! while one that is too late could get it executed twice. No wall clock is compared with another.
+
+use crate::platform::environment::System;
+use std::sync::Arc;
+
+/// The clock of the log may be slower than this replica's by one part in so many. It slews by a
+/// thousandth.
+const DRIFT: u64 = 500;
+
+/// A reading of both clocks of this machine, in milliseconds.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Moment {
+    monotonic: u64,
+    wall: u64,
+}
+
+impl Moment {
+    pub(crate) fn now(system: &dyn System) -> Moment {
+        Moment { monotonic: system.monotonic_time(), wall: system.unix_time() }
+    }
+}
+
+pub(crate) struct AttemptClock {
+    system: Arc<dyn System>,
+    pub(crate) started: Moment,
+    /// The last time of the log that this replica has applied, and the monotonic time of that.
+    log_time: u64,
+    applied_at: u64,
+}
+
+impl AttemptClock {
+    pub(crate) fn new(system: Arc<dyn System>) -> AttemptClock {
+        let started = Moment::now(&*system);
+        AttemptClock { system, started, log_time: 0, applied_at: started.monotonic }
+    }
+
+    pub(crate) fn monotonic_time(&self) -> u64 {
+        self.system.monotonic_time()
+    }
+
+    pub(crate) fn set_log_time(&mut self, time: u64) {
+        self.log_time = time;
+        self.applied_at = self.monotonic_time();
+    }
+
+    pub(crate) fn least_age(&self, moment: Moment) -> u64 {
+        self.monotonic_time().saturating_sub(moment.monotonic)
+    }
+
+    /// The monotonic clock stands still while the machine is suspended, so the wall clock counts,
+    /// too.
+    pub(crate) fn greatest_age(&self, moment: Moment) -> u64 {
+        self.least_age(moment).max(self.system.unix_time().saturating_sub(moment.wall))
+    }
+
+    pub(crate) fn log_time_at(&self, moment: Moment) -> u64 {
+        let idle = self.monotonic_time().saturating_sub(self.applied_at);
+        let now = self.log_time.saturating_add(idle - idle / DRIFT);
+        let age = self.greatest_age(moment);
+        now.saturating_sub(age + age / DRIFT)
+    }
+}

@@ -1,0 +1,116 @@
+//! The trait of a replicated state. The modules below have its variant on disk, the records that
+//! carry its commands, its digests and its faults.
+
+pub(crate) mod command;
+pub(crate) mod digest;
+pub(crate) mod disk_state;
+pub(crate) mod fault;
+pub(crate) mod group;
+pub(crate) mod stamp;
+
+use crate::encoding::Layout;
+use crate::encoding::{decode_command, encode_cbor_command};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::fmt;
+use std::time::Duration;
+
+/// What is replicated. All replicas execute the same commands in the same order, so
+/// [`apply`](State::apply) must depend on nothing but its arguments: no clock, no random numbers,
+/// no map with an order of its own.
+///
+/// The state is cloned for snapshots, and to undo a command that panics. A replica goes on voting
+/// during a long clone, but gives no answers. For a large state take maps of which a clone is cheap,
+/// such as those of the crate `imbl`.
+pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
+    /// What changes the state.
+    type Command: Serialize + DeserializeOwned;
+    /// What [`Log::propose`](crate::Log::propose) returns; only the replica that has proposed the
+    /// command keeps it.
+    type Answer: Send + 'static;
+
+    /// The newest version of the commands that this program understands. A replica that finds a
+    /// newer one in the log ends with an error; it must not guess. So commands are proposed as the
+    /// [version that all replicas understand](crate::Log::command_version).
+    const VERSION: u16 = 1;
+
+    /// The names of fields that earlier programs have stored in the state or in commands, and that
+    /// this one drops on purpose. Any other stored field that this program does not know stops the
+    /// replica.
+    const RETIRED_FIELDS: &'static [&'static str] = &[];
+
+    /// Whether the log keeps the answers of commands with a request id.
+    /// [`Log::submit_once`](crate::Log::submit_once) needs [`Answers::KEPT`], in the programs of
+    /// all replicas. To notice a new program that gives other answers, the replicas need that or
+    /// [`Answers::COMPARED`].
+    const ANSWERS: Answers<Self::Answer> = Answers::NOT_KEPT;
+
+    /// The first [version](State::VERSION) that understands this command; by default any. Until the
+    /// replica [proposes that version](crate::Log::command_version), it refuses the command with a
+    /// transient [`Error::Refused`](crate::Error::Refused).
+    fn required_version(_command: &Self::Command) -> u16 {
+        0
+    }
+
+    /// Executes a command.
+    fn apply(&mut self, command: Self::Command, entry: &Entry) -> Self::Answer;
+}
+
+/// The metadata of a command in the log.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Entry {
+    /// The log's clock when the leader proposed the command, since 1970. It never decreases, and is
+    /// the same on all replicas. It does not follow wall clocks that are set while the log runs.
+    pub time: Duration,
+    /// The [version](State::VERSION) as which the command was proposed.
+    pub version: u16,
+}
+
+/// Whether the log keeps the answers of commands with a [request id](crate::RequestId), and how
+/// long.
+#[non_exhaustive]
+pub struct Answers<A>(pub(crate) Option<Keeping<A>>, pub(crate) Option<Hashing<A>>);
+
+/// Computes the digest of an answer, and adds its fields to the layout.
+pub(crate) type Hashing<A> = fn(&A, Option<&mut Layout>) -> u64;
+
+pub(crate) struct Keeping<A> {
+    pub(crate) lifetime: Duration,
+    /// `None` if the answer would not be read back unchanged.
+    pub(crate) encode: fn(&A) -> Option<Vec<u8>>,
+    pub(crate) decode: fn(&[u8]) -> Option<A>,
+}
+
+impl<A> Answers<A> {
+    /// Commands cannot have request ids, and replicas cannot compare their answers.
+    pub const NOT_KEPT: Answers<A> = Answers(None, None);
+}
+
+impl<A: Serialize> Answers<A> {
+    /// Commands cannot have request ids, but replicas compare their answers, as they do those that
+    /// are kept. So they notice a new program that gives other ones.
+    pub const COMPARED: Answers<A> = Answers(None, Some(digest::unordered_digest));
+}
+
+impl<A: Serialize + DeserializeOwned> Answers<A> {
+    /// The requests of a client are kept for ten minutes after its last new one, by the clock of
+    /// the log.
+    pub const KEPT: Answers<A> = Answers::kept_for(Duration::from_secs(600));
+
+    /// Like [`KEPT`](Answers::KEPT), for this time. A retry that is submitted later is executed as
+    /// a new command.
+    pub const fn kept_for(lifetime: Duration) -> Answers<A> {
+        let encode = |answer: &A| {
+            let mut bytes = vec![];
+            encode_cbor_command(answer, &mut bytes).ok().map(|()| bytes)
+        };
+        let decode = |bytes: &[u8]| decode_command(bytes, &[], &mut |_| ()).ok();
+        Answers(Some(Keeping { lifetime, encode, decode }), Answers::COMPARED.1)
+    }
+}
+
+impl<A> fmt::Debug for Answers<A> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Answers").field(&self.0.as_ref().map(|keeping| keeping.lifetime)).finish()
+    }
+}
