@@ -4,9 +4,10 @@
 //! to the first violation. Work is counted, so the table is the same on every machine.
 
 use crate::arguments::number;
-use crate::files::{at, output};
+use crate::files::at;
 use crate::process::Supervisor;
 use crate::suite::build;
+use heardof_test_support::twins;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
@@ -18,7 +19,7 @@ each, the median seconds of work until then, and the rounds of the longest run t
 
 Usage: cargo run -p xtask -- bugs [OPTIONS] [TEXT]...
 
-Texts [default: all files of testdata that end in _bug.rs]:
+Texts [default: all files of testdata that end in _bug.rs or _bug.patch]:
   Only the files whose path contains one of these
 
 Options:
@@ -48,13 +49,13 @@ pub fn run(root: &Path, arguments: &[String]) -> Result<ExitCode, String> {
     }
     let options = Options::parse(arguments).map_err(|error| format!("{error}; see --help"))?;
 
-    let listed =
-        output(Command::new("git").args(["ls-files", "testdata/*_bug.rs"]).current_dir(root))?;
-    let is_selected =
-        |file: &&str| options.texts.is_empty() || options.texts.iter().any(|it| file.contains(it));
-    let files = Vec::from_iter(listed.lines().filter(is_selected));
+    let mut files = twins::names("testdata")?;
+    files.retain(|file| file.ends_with("_bug.rs"));
+    files.retain(|file| {
+        options.texts.is_empty() || options.texts.iter().any(|it| file.contains(it))
+    });
     if files.is_empty() {
-        return Err("no file that Git lists matches".into());
+        return Err("no file of testdata matches".into());
     }
 
     let program = match options.program {
@@ -65,7 +66,8 @@ pub fn run(root: &Path, arguments: &[String]) -> Result<ExitCode, String> {
     println!("| file | seeds | work | rounds |\n|---|--:|--:|--:|");
     let mut missed = 0;
     for file in files {
-        let findings = (0..options.seeds).map(|seed| check(&program, &root.join(file), seed));
+        let path = twins::file(&file)?;
+        let findings = (0..options.seeds).map(|seed| check(&program, &path, seed));
         let findings = findings.collect::<Result<Vec<_>, _>>()?;
         missed += usize::from(findings.iter().all(Option::is_none));
         println!("| `{}` | {} |", file.trim_start_matches("testdata/"), cells(&findings));

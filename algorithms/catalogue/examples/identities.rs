@@ -8,6 +8,7 @@ use heardof_language::PROBLEMS;
 use heardof_node::proof::{Record, Records};
 use heardof_reader::snapshot::Snapshot;
 use heardof_reader::{CATALOGUE, File};
+use heardof_test_support::twins;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -136,7 +137,10 @@ fn main() -> io::Result<ExitCode> {
     let root = Path::new(ROOT).canonicalize()?;
     let mut paths = Vec::from_iter(env::args_os().skip(1).map(PathBuf::from));
     if paths.is_empty() {
-        paths = vec![root.join("algorithms/src"), root.join("testdata")];
+        paths.push(root.join("algorithms/src"));
+        for name in twins::names("testdata").map_err(io::Error::other)? {
+            paths.push(twins::file(&name).map_err(io::Error::other)?);
+        }
     }
     let mut files = BTreeSet::new();
     paths.iter().try_for_each(|path| sources(path, &mut files))?;

@@ -7,6 +7,7 @@ use heardof_core::ir::{Algorithm, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Subject};
 use heardof_core::system::SystemData;
 use heardof_core::{Pid, Program, Set};
+use heardof_test_support::twins;
 use std::path::Path;
 
 const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
@@ -48,8 +49,7 @@ const TEXTS: [(&str, &str, usize); 26] = [
 ];
 
 pub fn read(name: &str) -> Algorithm {
-    let path =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../testdata/soundness/{name}.rs"));
+    let path = twins::file(&format!("testdata/soundness/{name}.rs")).expect("it is test data");
     let reading = heardof_reader::read(&path, &|path: &Path| std::fs::read(path), PROBLEMS);
     let mut reading = reading.unwrap_or_else(|error| panic!("{name}: {error}"));
     assert!(reading.errors.is_empty(), "{name}: {:?}", reading.errors);

@@ -2,8 +2,8 @@
 
 use heardof_campaign::diagrams::{compare, compare_source, source};
 use heardof_campaign::reading::read_file;
-use heardof_test_support::by_tier;
-use std::path::{Path, PathBuf};
+use heardof_test_support::{by_tier, twins};
+use std::path::Path;
 
 /// These test the time limit, so one of their formulas takes for ever.
 const ENDLESS: [&str; 3] =
@@ -25,33 +25,21 @@ fn random_algorithms_have_the_same_layers_and_verdicts() {
     assert!(sizes >= 10 && runs >= 10, "{sizes} sizes and {runs} runs were compared");
 }
 
-fn sources(directory: &Path, files: &mut Vec<PathBuf>) {
-    for entry in std::fs::read_dir(directory).unwrap() {
-        let path = entry.unwrap().path();
-        if path.is_dir() {
-            sources(&path, files);
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
-            files.push(path);
-        }
-    }
-}
-
 #[test]
 #[ignore = "slow"]
 fn written_algorithms_have_the_same_layers_and_verdicts() {
+    let directories = ["algorithms/log/src", "algorithms/src", "testdata"];
+    let mut files = directories.map(|directory| twins::names(directory).unwrap()).concat();
+    // The build script of `algorithms` applies its patches, and renames their types.
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let mut files = vec![];
-    for directory in ["algorithms/src", "algorithms/log/src", "testdata"] {
-        sources(&root.join(directory), &mut files);
-    }
+    files.retain(|file| file.starts_with("testdata") || root.join(file).exists());
     files.retain(|file| !ENDLESS.iter().any(|name| file.ends_with(name)));
-    files.sort();
 
     let mut eligible = 0;
     for file in files.iter().step_by(by_tier(25, 1)) {
-        for algorithm in read_file(file) {
-            let compared = compare(&algorithm)
-                .unwrap_or_else(|difference| panic!("{}: {difference}", file.display()));
+        for algorithm in read_file(&twins::file(file).unwrap()) {
+            let compared =
+                compare(&algorithm).unwrap_or_else(|difference| panic!("{file}: {difference}"));
             eligible += usize::from(compared.sizes > 0);
         }
     }

@@ -10,6 +10,7 @@
 
 mod sample;
 mod tier;
+pub mod twins;
 mod wait;
 
 pub use sample::Sample;

@@ -9,7 +9,7 @@ use heardof_prove::condition::Problem;
 use heardof_prove::lower::lower;
 use heardof_prove::prove::{Settings, Shortcuts, Verdict, prove_each_with};
 use heardof_prove::solver::{Choice, locate};
-use heardof_test_support::{by_tier, not_tested};
+use heardof_test_support::{by_tier, not_tested, twins};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -51,8 +51,7 @@ fn has_solver() -> bool {
 }
 
 fn source(name: &str) -> String {
-    let path = format!("{}/../../testdata/as-written/{name}.rs", env!("CARGO_MANIFEST_DIR"));
-    fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}"))
+    twins::source(&format!("testdata/as-written/{name}.rs"))
 }
 
 /// A new folder with `source` in `p.rs`.

@@ -2,7 +2,7 @@
 
 use crate::files::{folder, run};
 use heardof_prove::solver::{Choice, locate};
-use heardof_test_support::{Sample, not_tested};
+use heardof_test_support::{Sample, not_tested, twins};
 use std::fs;
 use std::path::Path;
 
@@ -52,7 +52,7 @@ fn earlier_formulas_prove_the_same_source_and_no_other() {
         return;
     }
     let here = folder("earlier_formulas");
-    let source = include_str!("../../../../testdata/rewrites/parallel_commit.rs");
+    let source = &twins::source("testdata/rewrites/parallel_commit.rs");
     let certificate = include_str!("../../../../testdata/rewrites/earlier.cert");
     fs::write(here.join("node.initial_roles.cert"), certificate).expect("it is writable");
 

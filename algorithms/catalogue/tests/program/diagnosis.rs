@@ -1,14 +1,19 @@
 //! What `check` and `prove` tell about the designs of `testdata/designs` and `testdata/handlers`.
 
+use heardof_test_support::twins;
 use serde_json::{Value, json};
-use std::path::Path;
 use std::process::Command;
 
-/// The exit code and the default report of `heardof LINE`.
+/// The exit code and the default report of `heardof LINE`, whose files are in `testdata`.
 fn report(line: &str) -> (Option<i32>, String) {
-    let testdata = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata");
+    let argument = |word: &str| {
+        if !word.ends_with(".rs") {
+            return word.into();
+        }
+        twins::file(&format!("testdata/{word}")).expect("it is test data")
+    };
     let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
-    command.args(line.split(' ')).current_dir(testdata).env("HEARDOF_NO_REUSE", "1");
+    command.args(line.split(' ').map(argument)).env("HEARDOF_NO_REUSE", "1");
 
     let output = command.output().expect("the program starts");
     (output.status.code(), String::from_utf8(output.stdout).expect("it prints text"))

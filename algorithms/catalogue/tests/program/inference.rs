@@ -4,7 +4,7 @@
 #[path = "../../../../xtask/src/suite/strip.rs"]
 mod strip;
 
-use heardof_test_support::{REPEATABLE, by_tier, not_tested};
+use heardof_test_support::{REPEATABLE, by_tier, not_tested, twins};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -37,19 +37,14 @@ impl Directory {
         heardof_prove::solver::locate(&heardof_prove::solver::Choice::Z3)
             .map_err(not_tested)
             .ok()?;
-        let source =
-            Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../{folder}/{algorithm}.rs"));
+        let source = twins::source(&format!("{folder}/{algorithm}.rs"));
         let directory = Path::new(env!("CARGO_TARGET_TMPDIR"))
             .join("inference")
             .join(format!("{test}_{algorithm}"));
         // It exists only after an earlier run.
         let _ = fs::remove_dir_all(&directory);
         fs::create_dir_all(&directory).expect("the target directory is writable");
-        fs::write(
-            directory.join("a.rs"),
-            edit(fs::read_to_string(source).expect("the algorithm exists")),
-        )
-        .expect("it is writable");
+        fs::write(directory.join("a.rs"), edit(source)).expect("it is writable");
         Some(Directory(directory))
     }
     /// Returns the output.

@@ -3,14 +3,12 @@
 
 use crate::files::{folder, run};
 use heardof_prove::solver::{Choice, locate};
-use heardof_test_support::not_tested;
+use heardof_test_support::{not_tested, twins};
 use std::fs;
-use std::path::Path;
 
 /// Runs the cases of these commands, and fails with those that end otherwise.
 fn assert_cases(commands: &[&str]) {
-    let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/modelling");
-    let read = |name: &str| fs::read_to_string(data.join(name)).expect("the test data is there");
+    let read = |name: &str| twins::source(&format!("testdata/modelling/{name}"));
     let (here, mut source, mut tried, mut wrong) =
         (folder(&format!("modelling_{}", commands[0])), String::new(), 0, vec![]);
     for (line, number) in read("cases.txt").lines().zip(1..) {

@@ -1,18 +1,18 @@
 //! The guided samples of `check`, on the designs with handlers of `testdata/handlers`.
 
 use super::files::{folder, run};
+use heardof_test_support::twins;
 use serde_json::Value;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
-fn handlers() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/handlers")
-}
+const OLD_VOTE: &str = "testdata/handlers/raft_old_vote_bug.rs";
 
-/// The exit code and the result of `heardof check ARGUMENTS --json`.
-fn checked(arguments: &str) -> (Option<i32>, Value) {
+/// The exit code and the result of `heardof check` on [`OLD_VOTE`] with three processes.
+fn checked(flags: &str) -> (Option<i32>, Value) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
-    command.args(["check", "--json"]).args(arguments.split(' ')).current_dir(handlers());
+    command.arg("check").arg(twins::file(OLD_VOTE).expect("the patch applies"));
+    command.args(["-n", "3", "--json"]).args(flags.split(' '));
     let output = command.output().expect("the program starts");
 
     let mut report: Value = serde_json::from_slice(&output.stdout).expect("it prints JSON");
@@ -22,17 +22,23 @@ fn checked(arguments: &str) -> (Option<i32>, Value) {
 #[test]
 #[ignore = "slow"]
 fn each_bug_has_a_scenario_that_proves_it() {
-    let names = handlers().read_dir().expect("it exists").flatten().map(|it| it.file_name());
-    let names = Vec::from_iter(names.map(|name| name.display().to_string()));
+    let names = twins::names("testdata/handlers").expect("it exists");
     let bugs = Vec::from_iter(names.iter().filter_map(|name| name.strip_suffix("_bug.rs")));
-    assert!(bugs.len() >= 25, "{bugs:?}");
+    assert!(bugs.len() >= 41, "{bugs:?}");
 
+    let (root, here) =
+        (Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."), folder("bug-scenarios"));
     for bug in bugs {
         let scenario = format!("{bug}_bug.scenario");
-        let text = std::fs::read_to_string(handlers().join(&scenario)).expect(&scenario);
+        let text = std::fs::read_to_string(root.join(&scenario)).expect(&scenario);
         assert!(text.contains("expect violated"), "{scenario}");
 
-        let (code, printed) = run(&handlers(), &format!("replay {bug}_bug.rs {scenario}"), "");
+        for (name, text) in
+            [("a.rs", twins::source(&format!("{bug}_bug.rs"))), ("a.scenario", text)]
+        {
+            std::fs::write(here.join(name), text).expect("the folder is writable");
+        }
+        let (code, printed) = run(&here, "replay a.rs a.scenario", "");
         assert_eq!(code, Some(0), "{scenario}: {printed}");
     }
 }
@@ -41,7 +47,7 @@ fn each_bug_has_a_scenario_that_proves_it() {
 #[ignore = "slow"]
 fn one_size_is_searched_and_the_seed_alone_selects_the_run() {
     let run = |flags: &str| {
-        let (code, mut result) = checked(&format!("raft_old_vote_bug.rs -n 3 {flags}"));
+        let (code, mut result) = checked(flags);
         assert_eq!(code, Some(1), "{flags}: {result}");
         (result["violations"][0]["rounds"].take(), result["search"]["walks"].take())
     };
@@ -55,12 +61,11 @@ fn one_size_is_searched_and_the_seed_alone_selects_the_run() {
 #[test]
 #[ignore = "slow"]
 fn explore_saves_the_run_that_a_seed_has_found() {
-    let (_, result) = checked("raft_old_vote_bug.rs -n 3 --seed 1");
+    let (_, result) = checked("--seed 1");
     let rounds = result["violations"][0]["rounds"].as_array().expect("it has a run").len();
 
     let here = folder("seeded-run");
-    std::fs::copy(handlers().join("raft_old_vote_bug.rs"), here.join("a.rs"))
-        .expect("it is copied");
+    std::fs::write(here.join("a.rs"), twins::source(OLD_VOTE)).expect("the folder is writable");
     let (code, printed) = run(&here, "explore a.rs --check -n 3 --seed 1 --save a.scenario", "");
     assert_eq!(code, Some(0), "{printed}");
 
