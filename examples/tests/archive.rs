@@ -1,21 +1,27 @@
-//! Logs, runtimes and proof records that releases 0.1.4 to 0.1.6 stored. These types wrote the
+//! Logs, runtimes and proof records that releases 0.1.1 to 0.1.7 stored. These types wrote the
 //! data: if they no longer compile, repair the library and not the test.
 //!
 //! Each test first reads every member alone, so that no peer can make up for what it misreads.
 
 mod books;
+mod cellar;
 mod clerks;
 mod cluster;
 mod deeds;
+mod depot;
 mod desk;
 mod diary;
+mod ledger;
+mod library;
 mod logs;
 mod minutes;
 mod notebook;
 mod notice;
 mod objects;
+mod orders;
 mod runtimes;
 mod till;
+mod turnstile;
 mod vault;
 mod versions;
 
@@ -37,7 +43,11 @@ impl Events {
 
     /// Whether one of them has had this event since the last call.
     fn took(&self, event: &str) -> bool {
-        mem::take(&mut *self.0.lock().unwrap()).contains(&event)
+        self.took_any(&[event])
+    }
+
+    fn took_any(&self, events: &[&str]) -> bool {
+        mem::take(&mut *self.0.lock().unwrap()).iter().any(|event| events.contains(event))
     }
 }
 

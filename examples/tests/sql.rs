@@ -6,7 +6,6 @@ mod earlier;
 mod generate;
 mod hidden;
 mod inputs;
-mod library;
 mod limits;
 mod migrations;
 mod ordered;

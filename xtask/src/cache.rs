@@ -27,13 +27,6 @@ impl Cache {
         Ok(Cache { directory: base.join("heardof"), toolchain })
     }
 
-    /// A digest of the toolchain and `inputs`.
-    pub fn key(&self, inputs: impl Hash) -> String {
-        let mut hasher = DefaultHasher::new();
-        (&self.toolchain, inputs).hash(&mut hasher);
-        format!("{:016x}", hasher.finish())
-    }
-
     /// Returns the directory for `name` and `inputs`. If it is missing, `fill` writes its content.
     pub fn entry(
         &self,
@@ -41,7 +34,9 @@ impl Cache {
         inputs: impl Hash,
         fill: impl FnOnce(&Path) -> Result<(), String>,
     ) -> Result<PathBuf, String> {
-        let entry = self.directory.join(format!("{name}-{}", self.key(inputs)));
+        let mut hasher = DefaultHasher::new();
+        (&self.toolchain, inputs).hash(&mut hasher);
+        let entry = self.directory.join(format!("{name}-{:016x}", hasher.finish()));
         let _lock = lock(&self.directory, name)?;
 
         if !entry.exists() {

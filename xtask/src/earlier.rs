@@ -1,4 +1,4 @@
-//! `earlier`: builds the programs of earlier releases that the rolling-upgrade tests start.
+//! `earlier`: builds the programs of the last release that the rolling-upgrade tests start.
 //!
 //! ```text
 //! export HEARDOF_EARLIER=$(cargo run -p xtask -- earlier)
@@ -7,141 +7,74 @@
 
 use crate::cache::{Cache, lock};
 use crate::files::{at, copy, write};
-use crate::history::{RELEASES, cargo, edit_manifest, extract};
+use crate::history::{LAST_RELEASE, extract};
+use crate::manifest;
 use crate::production::finish;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// Where the programs are, relative to the root of the workspace.
 pub const DIRECTORY: &str = "target/earlier";
 
-/// The default feature is an allocator written in C, which only adds build time here.
-const BUILD: [&str; 5] = ["build", "--quiet", "--locked", "--no-default-features", "--bins"];
+/// The default feature of the store is an allocator written in C, which only adds build time here.
+const BUILD: &str =
+    "build --quiet --locked --no-default-features --bins -p heardof-store -p heardof-upgrade";
+const PROGRAMS: [&str; 4] = ["heardof-store", "typed-replica", "disk-replica", "runtime-replica"];
 
-const TYPED: Replica = Replica { name: "typed-replica", path: "testing/upgrade/src/main.rs" };
-const ON_DISK: Replica = Replica { name: "disk-replica", path: "testing/upgrade/src/on_disk.rs" };
-
-/// Ends a line of a replica that uses the API of the current release.
-const CURRENT_ONLY: &str = "// Not in earlier releases.";
-
-/// What to build of each of the [`RELEASES`].
-const PLANS: [Plan; RELEASES.len()] = [
-    Plan { store: "smr", replicas: &[], algorithms: &[SLOTS] },
-    Plan { store: "store", replicas: &[TYPED], algorithms: &[SLOTS] },
-    Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[SLOTS] },
-    Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[SLOTS, ORDERINGS] },
-    Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[SLOTS, ORDERINGS, PROOFS] },
-    Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[LOG_CRATE] },
-    Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[LOG_CRATE] },
+/// These files of the working tree replace those of the release, so both versions of a replica
+/// have the same source.
+const REPLICAS: [&str; 4] = [
+    "testing/upgrade/Cargo.toml",
+    "testing/upgrade/src/main.rs",
+    "testing/upgrade/src/on_disk.rs",
+    "testing/upgrade/src/runtime.rs",
 ];
 
-/// How many releases `--recent` builds. The tests of the others are in modules named
-/// `older_releases`, which CI leaves to `deep releases`.
-pub const RECENT_RELEASES: usize = 1;
-
-/// The parts of the root of `heardof-algorithms` that the log needs.
-const SLOTS: &str = "pub mod slot_voting; pub use slot_voting::SlotVoting;";
-const ORDERINGS: &str = "pub mod raft; pub use raft::Raft;
-                         pub mod stable_log; pub use stable_log::StableLog;";
-const PROOFS: &str = r#"pub const PROOFS: &str = include_str!("catalogue.proof");"#;
-/// From 0.1.5 on, all of these are in a crate of their own.
-const LOG_CRATE: &str = "pub use heardof_algorithms_log::*;";
-
-#[derive(Hash)]
-struct Plan {
-    /// The directory in `crates` that has the program `heardof-store`.
-    store: &'static str,
-    replicas: &'static [Replica],
-    /// The items of the root of `heardof-algorithms`.
-    algorithms: &'static [&'static str],
-}
-
-impl Plan {
-    /// Whether an algorithm can order the log.
-    fn has_orderings(&self) -> bool {
-        self.algorithms.contains(&ORDERINGS) || self.algorithms.contains(&LOG_CRATE)
-    }
-}
-
-/// A program of the working tree that is compiled against an earlier release.
-#[derive(Hash)]
-struct Replica {
-    name: &'static str,
-    path: &'static str,
-}
-
-/// Builds the last `count` releases. Returns a directory with programs such as
-/// `heardof-store-0.1.0` and `typed-replica-0.1.1`.
-pub fn run(root: &Path, count: usize) -> Result<PathBuf, String> {
+/// Returns a directory with the [`PROGRAMS`].
+pub fn run(root: &Path) -> Result<PathBuf, String> {
     let directory = root.join(DIRECTORY);
     let _lock = lock(&directory, "earlier")?;
-    let cache = Cache::open(root)?;
-    let sources = directory.join("sources");
-    let target = directory.join("target");
+    let read = |path| fs::read(root.join(path)).map_err(at(Path::new(path)));
+    let replicas = REPLICAS.into_iter().map(read).collect::<Result<Vec<_>, _>>()?;
 
-    for (release, plan) in RELEASES.into_iter().zip(PLANS).skip(RELEASES.len() - count) {
-        let store = sources.join("crates").join(plan.store);
-        let mut names = vec!["heardof-store"];
-        let mut replicas = vec![];
-        for replica in plan.replicas {
-            let path = root.join(replica.path);
-            names.push(replica.name);
-            let source = fs::read_to_string(&path).map_err(at(&path))?;
-            let lines = source.split_inclusive('\n');
-            let shared = lines.filter(|line| !line.trim_end().ends_with(CURRENT_ONLY));
-            replicas.push((replica.name, shared.collect::<String>()));
+    let inputs = (LAST_RELEASE.commit, BUILD, &replicas);
+    let entry = Cache::open(root)?.entry("programs", inputs, |entry| {
+        eprintln!("earlier: building {}", LAST_RELEASE.name);
+        let sources = directory.join("sources");
+        extract(root, LAST_RELEASE, &sources)?;
+        for (path, content) in REPLICAS.iter().zip(&replicas) {
+            write(&sources.join(path), content)?;
         }
 
-        let inputs = (release.commit, BUILD, &plan, &replicas);
-        let entry = cache.entry(&format!("programs-{}", release.name), inputs, |entry| {
-            eprintln!("earlier: building {}", release.name);
-            extract(root, release, &sources)?;
-            remove_unused_algorithms(&sources.join("algorithms"), &plan)?;
-            add_replicas(&store, &replicas, &plan)?;
+        let target = directory.join("target");
+        build(&sources, &target)?;
+        PROGRAMS.iter().try_for_each(|name| copy(name, &target.join("debug"), entry))
+    })?;
 
-            let mut build = cargo(&sources, &target)?;
-            build.args(BUILD).arg(format!("--package=heardof-{}", plan.store));
-            finish(build.args(plan.has_orderings().then_some("--features=orderings")))?;
-            names.iter().try_for_each(|name| copy(name, &target.join("debug"), entry))
-        })?;
-
-        for name in names {
-            // A rename can replace a program that a test is running, and a copy cannot.
-            let program = directory.join(format!("{name}-{}", release.name));
-            copy(name, &entry, &directory)?;
-            fs::rename(directory.join(name), &program).map_err(at(&program))?;
-        }
+    // A rename can replace a program that a test is running, and a copy cannot.
+    for name in PROGRAMS {
+        let new = directory.join("program.new");
+        fs::copy(entry.join(name), &new).map_err(at(&new))?;
+        fs::rename(&new, directory.join(name)).map_err(at(&new))?;
     }
     Ok(directory)
 }
 
-/// Saves the compilation of dozens of algorithms, and of the build script for their variants. The
-/// remaining ones keep their sources, and so their fingerprints.
-fn remove_unused_algorithms(algorithms: &Path, plan: &Plan) -> Result<(), String> {
-    let items = plan.algorithms.concat();
-    write(&algorithms.join("src/lib.rs"), format!("#![allow(missing_docs)] {items}"))?;
+/// Builds a disposable copy of the sources, which it trims to save build time.
+fn build(sources: &Path, target: &Path) -> Result<(), String> {
+    // Without the profiles, Cargo optimises nothing.
+    let mut manifest = manifest::read(sources)?;
+    manifest.remove("profile");
+    write(&sources.join("Cargo.toml"), manifest.to_string())?;
 
-    let script = algorithms.join("build.rs");
-    if script.exists() {
-        fs::remove_file(&script).map_err(at(&script))?;
-    }
-    Ok(())
-}
+    // The replicas need only the algorithms of the log, and no wrong variants from the build script.
+    let script = sources.join("algorithms/build.rs");
+    fs::remove_file(&script).map_err(at(&script))?;
+    let library = "#![allow(missing_docs)] pub use heardof_algorithms_log::*;";
+    write(&sources.join("algorithms/src/lib.rs"), library)?;
 
-/// Adds programs, each a name and a source, to the package of the store. Its lock file already
-/// lists what they use, so it stays valid.
-fn add_replicas(store: &Path, replicas: &[(&str, String)], plan: &Plan) -> Result<(), String> {
-    for (name, source) in replicas {
-        write(&store.join(format!("src/bin/{name}.rs")), source)?;
-    }
-
-    edit_manifest(store, |manifest| {
-        let mut insert = |table: &str, key: &str, value: toml::Value| {
-            manifest[table].as_table_mut().expect("a store has the table").insert(key.into(), value)
-        };
-        insert("features", "orderings", toml::Value::Array(vec![]));
-        if plan.has_orderings() {
-            insert("dependencies", "heardof-algorithms", toml::toml! { workspace = true }.into());
-        }
-    })
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(BUILD.split(' ')).current_dir(sources).env("CARGO_TARGET_DIR", target);
+    finish(cargo.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_INCREMENTAL", "0"))
 }

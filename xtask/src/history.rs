@@ -1,5 +1,5 @@
-//! The earlier releases, and their sources from the Git history. `earlier` builds them, and
-//! `documented` checks the programs in their documents.
+//! The last release, and its sources from the Git history. `earlier` builds its programs, and
+//! `documented` checks those in its documents.
 
 use crate::files::{at, empty_directory, write};
 use crate::production::finish;
@@ -7,24 +7,13 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// Every earlier release, oldest first. A rolling upgrade of the store must work from each. The
-/// manifests of the first four all state version 0.1.0.
-pub const RELEASES: [Release; 7] = [
-    Release { name: "0.1.0", commit: "4b19c3d" },
-    Release { name: "0.1.1", commit: "3ca6a6a" },
-    Release { name: "0.1.2", commit: "af242cfa" },
-    Release { name: "0.1.3", commit: "34c9075a" },
-    Release { name: "0.1.4", commit: "1e65c751" },
-    Release { name: "0.1.5", commit: "750653b9" },
-    Release { name: "0.1.6", commit: "127b3652" },
-];
-/// The release whose documented programs must keep working.
+/// A rolling upgrade must work from this release, and its documented programs must keep working.
 pub const LAST_RELEASE: Release = Release { name: "0.1.7", commit: "74fcab55" };
 
 /// A version that users may run.
-#[derive(Clone, Copy, Hash, Debug)]
+#[derive(Clone, Copy, Debug)]
 pub struct Release {
-    /// The version number, which messages, tests and file names use.
+    /// The version number.
     pub name: &'static str,
     /// The abbreviated hash of its Git commit.
     pub commit: &'static str,
@@ -74,26 +63,6 @@ fn share_libc(root: &Path, sources: &Path) -> Result<(), String> {
     let (_, ours) = read(root)?;
     let (lock, theirs) = read(sources)?;
     write(&sources.join("Cargo.lock"), lock.replace(&theirs, &ours))
-}
-
-/// Returns a Cargo command for a disposable copy of the sources, whose profiles it removes. Cargo
-/// then optimises nothing, and all copies share the artifacts of their dependencies in `target`.
-pub fn cargo(sources: &Path, target: &Path) -> Result<Command, String> {
-    edit_manifest(sources, |manifest| _ = manifest.remove("profile"))?;
-
-    let mut cargo = Command::new(env!("CARGO"));
-    cargo.current_dir(sources).env("CARGO_TARGET_DIR", target);
-    cargo.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_INCREMENTAL", "0");
-    Ok(cargo)
-}
-
-/// Rewrites the `Cargo.toml` in `directory`, which loses its comments.
-pub fn edit_manifest(directory: &Path, edit: impl FnOnce(&mut toml::Table)) -> Result<(), String> {
-    let path = directory.join("Cargo.toml");
-    let manifest = fs::read_to_string(&path).map_err(at(&path))?;
-    let mut manifest: toml::Table = manifest.parse().map_err(at(&path))?;
-    edit(&mut manifest);
-    write(&path, manifest.to_string())
 }
 
 #[cfg(test)]

@@ -32,8 +32,7 @@ Commands:
   solver        Finds z3 on the PATH, or has pip install it into target/solver
   instructions  Checks the budgets of the engine and the log; exits with 3 without valgrind
   production    Builds heardof-store into target/production with profile-guided optimisation
-  earlier       Builds earlier releases for the upgrade tests, and prints their directory;
-                with --recent, only the last one
+  earlier       Builds the last release for the upgrade tests, and prints its directory
   documented    Type-checks the programs that the documents of the last release show
   package       Packages the published crates into target/package, and checks the archives
   installed     Installs heardof from those packages alone, and runs its first commands
@@ -75,7 +74,7 @@ fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, Str
         "documented" => return Ok(report(command, &documented::run(root)?)),
         "solver" => println!("solver: {}", solver::run(root)?),
         "production" => println!("production: {}", production::run(root)?.display()),
-        "earlier" => build_earlier(root, arguments)?,
+        "earlier" => println!("{}", earlier::run(root)?.display()),
         _ => return Err(format!("unknown command\n\n{HELP}")),
     }
     Ok(ExitCode::SUCCESS)
@@ -89,17 +88,6 @@ fn report(command: &str, findings: &[impl std::fmt::Display]) -> ExitCode {
     findings.iter().for_each(|finding| println!("{finding}"));
     println!("{command}: {} findings", findings.len());
     ExitCode::from(1)
-}
-
-fn build_earlier(root: &Path, arguments: &[String]) -> Result<(), String> {
-    let count = match arguments {
-        [] => history::RELEASES.len(),
-        [option] if option == "--recent" => earlier::RECENT_RELEASES,
-        _ => return Err(format!("the only option is --recent, not `{}`", arguments.join(" "))),
-    };
-
-    println!("{}", earlier::run(root, count)?.display());
-    Ok(())
 }
 
 fn check_budgets(root: &Path) -> Result<ExitCode, String> {

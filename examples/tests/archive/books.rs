@@ -2,7 +2,6 @@
 //! commands that have aborted the program.
 
 use super::cluster::Cluster;
-use super::deeds::Deeds;
 use super::{Events, copy, wait, wait_all};
 use heardof_log::{Builder, Entry, Error, Log, State};
 use heardof_test_support::{Sample, wait_until};
@@ -114,8 +113,7 @@ fn areas<const FACTOR: u64>(log: &Log<Book<FACTOR>>) -> Vec<u64> {
     wait(log.read_snapshot()).areas.clone()
 }
 
-/// Only its builders are used, which know no tables.
-fn cluster(directory: &Path, members: usize) -> Cluster<Deeds> {
+fn cluster(directory: &Path, members: usize) -> Cluster {
     Cluster::new(directory, members, |builder| builder)
 }
 
@@ -128,7 +126,7 @@ fn alone(directory: &Path) -> Builder {
 fn assert_old_copy_has_no_vote(name: &str, is_found: fn(&Log<Book>, &Events) -> bool) {
     let sample = Sample::unpack("0.1.6", name);
     let events = Events::default();
-    let open = |cluster: &Cluster<Deeds>, id| events.watch(cluster.builder(id)).open(first::<1>());
+    let open = |cluster: &Cluster, id| events.watch(cluster.builder(id)).open(first::<1>());
 
     for (id, peer) in ["a", "b"].into_iter().enumerate() {
         let directory = sample.join(format!("with-{peer}"));

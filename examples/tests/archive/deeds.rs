@@ -2,43 +2,40 @@
 //! of `a` is from before all commands, so its journal must give exactly the file `rows`. `b` has a
 //! snapshot, and `c` has none.
 
-use super::cluster::{self, close_all, expect_formats};
+use super::cluster::restart_with_undecided_votes;
+use super::cluster::{self, assert_hold_is_refused, close_all};
 use super::{Events, wait};
 use crate::database::Rusqlite;
 use crate::http::PATIENCE;
 use heardof_log::sqlite::{Rejection, Tables};
-use heardof_log::{Answers, Builder, Entry, Formats, Release, RequestId};
-use heardof_test_support::{Sample, wait_until};
+use heardof_log::{Answers, Entry, RequestId};
+use heardof_test_support::Sample;
 use rusqlite::{Connection, params_from_iter};
 use std::fs;
+use std::path::Path;
 use std::time::Duration;
 
 type Cluster = cluster::Cluster<Deeds>;
 type Log = cluster::Log<Deeds>;
 
-const HELD: Formats = Formats::Held(Release::V0_1_5);
+#[test]
+#[ignore = "slow"]
+fn members_of_0_1_6_with_undecided_votes_restart_together() {
+    let sample = Sample::unpack("0.1.6", "undecided");
+    for (name, rules) in [("held", &[2][..]), ("final", &[2, 4])] {
+        let sample = sample.join(name);
+        restart_with_undecided_votes(&sample, |log| assert_rows(&sample, log, rules));
+    }
+}
 
 #[test]
 #[ignore = "slow"]
-fn a_hold_that_0_1_6_stored_lasts_until_it_is_finalised() {
+fn a_hold_that_0_1_6_stored_ends_at_a_start_without_the_setting() {
     let sample = Sample::unpack("0.1.6", "held");
     let cluster = Cluster::new(&sample, 3, |builder| builder);
-    let assert_alone = |log: Log| {
-        expect_formats(&log, HELD);
-        assert_rows(&sample, &log, &[2]);
-        wait(log.close());
-    };
-    (0..3).for_each(|id| assert_alone(cluster.recovered(id)));
-    assert_alone(Cluster::new(&sample, 3, holding).restored());
+    assert_hold_is_refused(&sample, &cluster, "0.1.5");
+    let logs = cluster.open_every_way(|log| assert_rows(&sample, log, &[2]));
 
-    let logs = cluster.open();
-    for log in &logs {
-        expect_formats(log, HELD);
-        assert_rows(&sample, log, &[2]);
-    }
-
-    wait_until("the finalisation succeeds", || logs[0].finalize_formats().wait().is_ok());
-    logs.iter().for_each(|log| expect_formats(log, Formats::Final));
     submit_requests(&sample, &logs[2], 4);
     close_all(&logs);
 }
@@ -48,22 +45,8 @@ fn a_hold_that_0_1_6_stored_lasts_until_it_is_finalised() {
 #[ignore = "slow"]
 fn commands_of_0_1_6_give_the_same_times_and_random_numbers() {
     let sample = Sample::unpack("0.1.6", "final");
-    let assert_content = |log: &Log| {
-        expect_formats(log, Formats::Final);
-        assert_rows(&sample, log, &[2, 4]);
-    };
-    let assert_alone = |log: Log| {
-        assert_content(&log);
-        wait(log.close());
-    };
-
-    // Final formats ignore a hold.
-    (0..3).for_each(|id| assert_alone(Cluster::new(&sample, 3, holding).recovered(id)));
     let cluster = Cluster::new(&sample, 3, |builder| builder);
-    assert_alone(cluster.restored());
-
-    let logs = cluster.open();
-    logs.iter().for_each(assert_content);
+    let logs = cluster.open_every_way(|log| assert_rows(&sample, log, &[2, 4]));
 
     // This key was over the limit of its proposer, so it has no stored answer.
     let late = "INSERT INTO deeds VALUES ('late', NULL)".to_string();
@@ -123,16 +106,12 @@ impl<const IS_FIRST: bool> Tables for Deeds<IS_FIRST> {
     }
 }
 
-fn holding(builder: Builder) -> Builder {
-    builder.hold_formats(Release::V0_1_5)
-}
-
 fn submit(log: &Log, id: &RequestId, sql: String) -> Result<(), Rejection> {
     log.submit_once(id, sql).timeout(PATIENCE).wait().unwrap()
 }
 
 /// The rows are exactly the stored ones, also after retries of the requests with these rules.
-fn assert_rows(sample: &Sample, log: &Log, rules: &[u64]) {
+fn assert_rows(sample: &Path, log: &Log, rules: &[u64]) {
     let stored = fs::read_to_string(sample.join("rows")).unwrap();
     let sql = "SELECT coalesce(group_concat(name || ' ' || quote(value) || char(10), ''), '') \
         FROM (SELECT * FROM deeds ORDER BY rowid)";
@@ -144,7 +123,7 @@ fn assert_rows(sample: &Sample, log: &Log, rules: &[u64]) {
 }
 
 /// Submits or retries the commands. Each line has a name, the rules that accept it, and its text.
-fn submit_requests(sample: &Sample, log: &Log, rules: u64) {
+fn submit_requests(sample: &Path, log: &Log, rules: u64) {
     let commands = fs::read_to_string(sample.join("commands.txt")).unwrap();
     for line in commands.lines().filter(|line| !line.starts_with('#')) {
         let [name, accepted, sql] = Vec::from_iter(line.splitn(3, ' ')).try_into().unwrap();

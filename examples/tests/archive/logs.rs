@@ -1,13 +1,14 @@
 //! SQLite replicas of release 0.1.4. In the clusters of three, no replica was closed: `a` replays all
 //! commands from its journal, `b` has a snapshot, and `c` has none.
 
-use super::cluster::{self, close_all, expect_equal_states, expect_formats};
+use super::cluster::restart_with_undecided_votes;
+use super::cluster::{self, assert_hold_is_refused, close_all, expect_equal_states};
 use super::notebook::Notebook;
 use super::wait;
 use crate::database::Rusqlite;
 use crate::http::PATIENCE;
 use heardof_log::sqlite::{Rejection, Tables};
-use heardof_log::{Answers, Batches, Copies, Entry, Formats, Ordering, Release, RequestId};
+use heardof_log::{Answers, Batches, Copies, Entry, Ordering, RequestId};
 use heardof_test_support::{Sample, wait_until};
 use rusqlite::Connection;
 use std::fs;
@@ -17,28 +18,26 @@ use std::time::Duration;
 type Cluster = cluster::Cluster<Archive>;
 type Log = cluster::Log<Archive>;
 
-const HELD: Formats = Formats::Held(Release::V0_1_3);
+/// The commands that have succeeded under the hold, and until after the finalisation.
+const HELD_LETTERS: &str = "long explain";
+const FINAL_LETTERS: &str = "long explain rebuild vacuum large in group";
 
 #[test]
 #[ignore = "slow"]
-fn a_hold_that_0_1_4_stored_lasts_until_it_is_finalised() {
+fn members_of_0_1_4_with_undecided_votes_restart_together() {
+    let sample = Sample::unpack("0.1.4", "undecided");
+    for (name, expected) in [("held", HELD_LETTERS), ("final", FINAL_LETTERS)] {
+        restart_with_undecided_votes(&sample.join(name), |log| assert_eq!(letters(log), expected));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hold_that_0_1_4_stored_ends_at_a_start_without_the_setting() {
     let sample = Sample::unpack("0.1.4", "held");
     let cluster = Cluster::new(&sample, 3, |builder| builder);
-    for id in 0..3 {
-        let log = cluster.recovered(id);
-        assert_eq!(letters(&log), "long explain", "replica {id}");
-        expect_formats(&log, HELD);
-        wait(log.close());
-    }
-
-    let log = cluster.restored();
-    assert_eq!(letters(&log), "long explain");
-    wait(log.close());
-
-    let logs = cluster.open();
-    logs.iter().for_each(|log| expect_formats(log, HELD));
-    wait_until("the finalisation succeeds", || logs[0].finalize_formats().wait().is_ok());
-    logs.iter().for_each(|log| expect_formats(log, Formats::Final));
+    assert_hold_is_refused(&sample, &cluster, "0.1.3");
+    let logs = cluster.open_every_way(|log| assert_eq!(letters(log), HELD_LETTERS));
 
     // Only a command with a stamp may use this pragma.
     wait(logs[2].propose(format!("PRAGMA heardof_vacuum; {}", letter("new")))).unwrap();
@@ -50,32 +49,14 @@ fn a_hold_that_0_1_4_stored_lasts_until_it_is_finalised() {
 #[test]
 #[ignore = "slow"]
 fn commands_of_0_1_4_keep_the_outcome_of_their_stamps() {
-    let assert_content = |log: &Log| {
-        let expected = "long explain rebuild vacuum large in group";
-        assert_eq!(letters(log), expected);
-        expect_formats(log, Formats::Final);
-
-        retry_requests(log);
-        assert_eq!(letters(log), expected, "after the retries");
-    };
-
-    // Final formats ignore a hold.
     let sample = Sample::unpack("0.1.4", "stamps");
-    let holding = Cluster::new(&sample, 3, |builder| builder.hold_formats(Release::V0_1_3));
-    for id in 0..3 {
-        let log = holding.recovered(id);
-        assert_content(&log);
-        wait(log.close());
-    }
+    let logs = Cluster::new(&sample, 3, |builder| builder).open_every_way(|log| {
+        assert_eq!(letters(log), FINAL_LETTERS);
+        retry_requests(log);
+        assert_eq!(letters(log), FINAL_LETTERS, "after the retries");
+    });
 
-    let cluster = Cluster::new(&sample, 3, |builder| builder);
-    let log = cluster.restored();
-    assert_content(&log);
-    wait(log.close());
-
-    let logs = cluster.open();
-    logs.iter().for_each(assert_content);
-    expect_equal_states(&logs);
+    expect_equal_states(&logs, String::new);
     close_all(&logs);
 }
 
@@ -85,16 +66,11 @@ fn an_algorithm_that_0_1_4_abandoned_stays_so_until_a_retry() {
     let sample = Sample::unpack("0.1.4", "abandoned");
     let cluster = Cluster::new(&sample, 3, |builder| builder.ordering(notebook()));
     let expected = Vec::from_iter((0..20).map(|k| k.to_string())).join(" ");
-    let assert_alone = |log: Log| {
-        assert_eq!(letters(&log), expected);
-        expect_ordering(&log, "slots", Some("halt"));
-        wait(log.close());
-    };
-    (0..3).for_each(|id| assert_alone(cluster.recovered(id)));
-    assert_alone(cluster.restored());
+    let logs = cluster.open_every_way(|log| {
+        assert_eq!(letters(log), expected);
+        expect_ordering(log, "slots", Some("halt"));
+    });
 
-    let logs = cluster.open();
-    logs.iter().for_each(|log| expect_ordering(log, "slots", Some("halt")));
     wait_until("the retry succeeds", || logs[0].retry_ordering().wait().is_ok());
     logs.iter().for_each(|log| expect_ordering(log, "notebook", None));
 

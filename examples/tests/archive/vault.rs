@@ -1,15 +1,16 @@
 //! Logs and a proof record of release 0.1.5. In the clusters of three, no replica was closed: `a`
 //! replays all commands from its journal, `b` has a snapshot, and `c` has none.
 
-use super::cluster::{self, close_all, expect_equal_states, expect_formats};
+use super::cluster::restart_with_undecided_votes;
+use super::cluster::{self, assert_hold_is_refused, close_all, expect_equal_states};
 use super::diary::{Diary, Role};
 use super::wait;
 use crate::database::Rusqlite;
 use crate::http::PATIENCE;
 use heardof::roles::Roles;
 use heardof_log::sqlite::{Rejection, Tables};
-use heardof_log::{Answers, Batches, Entry, Formats, Ordering, Release, RequestId, State};
-use heardof_test_support::{Sample, wait_until};
+use heardof_log::{Answers, Batches, Entry, Ordering, RequestId, State};
+use heardof_test_support::Sample;
 use rusqlite::Connection;
 use serde::{Deserialize, Serialize};
 use std::fs;
@@ -18,7 +19,6 @@ use std::time::Duration;
 type Cluster = cluster::Cluster<Vault>;
 type Log = cluster::Log<Vault>;
 
-const HELD: Formats = Formats::Held(Release::V0_1_4);
 /// The commands that have succeeded under the hold, and until after the finalisation.
 const HELD_DEEDS: &str = "drop1 default1 search1 rank1";
 const FINAL_DEEDS: &str = "drop1 default1 search1 rank1 emptied2 rank2";
@@ -27,22 +27,20 @@ const LATEST_DEEDS: &str = "drop1 default1 search1 rank1 emptied3 default3 rank3
 
 #[test]
 #[ignore = "slow"]
-fn a_hold_that_0_1_5_stored_lasts_until_it_is_finalised() {
+fn members_of_0_1_5_with_undecided_votes_restart_together() {
+    let sample = Sample::unpack("0.1.5", "undecided");
+    for (name, expected) in [("held", HELD_DEEDS), ("final", FINAL_DEEDS)] {
+        restart_with_undecided_votes(&sample.join(name), |log| assert_eq!(deeds(log), expected));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hold_that_0_1_5_stored_ends_at_a_start_without_the_setting() {
     let sample = Sample::unpack("0.1.5", "held");
     let cluster = Cluster::new(&sample, 3, |builder| builder);
-    let holding = Cluster::new(&sample, 3, |builder| builder.hold_formats(Release::V0_1_4));
-    let assert_alone = |log: Log| {
-        assert_eq!(deeds(&log), HELD_DEEDS);
-        expect_formats(&log, HELD);
-        wait(log.close());
-    };
-    (0..3).for_each(|id| assert_alone(cluster.recovered(id)));
-    assert_alone(holding.restored());
-
-    let logs = cluster.open();
-    logs.iter().for_each(|log| expect_formats(log, HELD));
-    wait_until("the finalisation succeeds", || logs[0].finalize_formats().wait().is_ok());
-    logs.iter().for_each(|log| expect_formats(log, Formats::Final));
+    assert_hold_is_refused(&sample, &cluster, "0.1.4");
+    let logs = cluster.open_every_way(|log| assert_eq!(deeds(log), HELD_DEEDS));
 
     submit_requests(&logs[2], 3);
     assert_eq!(deeds(&logs[0]), LATEST_DEEDS);
@@ -53,30 +51,15 @@ fn a_hold_that_0_1_5_stored_lasts_until_it_is_finalised() {
 #[test]
 #[ignore = "slow"]
 fn commands_of_0_1_5_keep_the_outcome_of_their_rules() {
-    let assert_content = |log: &Log| {
-        expect_formats(log, Formats::Final);
+    let sample = Sample::unpack("0.1.5", "rules");
+    let logs = Cluster::new(&sample, 3, |builder| builder).open_every_way(|log| {
         assert_eq!(deeds(log), FINAL_DEEDS);
-
         submit_requests(log, 1);
         submit_requests(log, 2);
         assert_eq!(deeds(log), FINAL_DEEDS, "after the retries");
-    };
-    let assert_alone = |log: Log| {
-        assert_content(&log);
-        wait(log.close());
-    };
+    });
 
-    // Final formats ignore a hold.
-    let sample = Sample::unpack("0.1.5", "rules");
-    let holding = Cluster::new(&sample, 3, |builder| builder.hold_formats(Release::V0_1_4));
-    (0..3).for_each(|id| assert_alone(holding.recovered(id)));
-
-    let cluster = Cluster::new(&sample, 3, |builder| builder);
-    assert_alone(cluster.restored());
-
-    let logs = cluster.open();
-    logs.iter().for_each(assert_content);
-    expect_equal_states(&logs);
+    expect_equal_states(&logs, String::new);
     close_all(&logs);
 }
 

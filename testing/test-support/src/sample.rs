@@ -1,5 +1,6 @@
 //! The archives in `testdata/releases`, which earlier releases wrote. Never regenerate them.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -26,6 +27,17 @@ impl Sample {
         let status = Command::new("tar").arg("-xJf").arg(&archive).current_dir(&*sample).status();
         assert!(status.is_ok_and(|status| status.success()), "tar unpacks {}", archive.display());
         sample
+    }
+
+    /// The names and contents of the files in one of its directories.
+    ///
+    /// # Panics
+    /// If the directory is missing, or has a subdirectory.
+    #[must_use]
+    pub fn files(&self, directory: &str) -> BTreeMap<PathBuf, Vec<u8>> {
+        let entries = fs::read_dir(self.join(directory)).expect("it is in the archive");
+        let paths = entries.map(|entry| entry.expect("it can be listed").path());
+        paths.map(|path| (path.clone(), fs::read(path).expect("it is a file"))).collect()
     }
 }
 

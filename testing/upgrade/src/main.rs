@@ -1,5 +1,5 @@
 //! One replica of a typed log, for the rolling-upgrade test. `xtask earlier` also compiles this
-//! file against the earlier releases, so it may use only the public API of release 0.1.1.
+//! file against the last release, so it may use only the API that both releases have.
 //!
 //! `typed-replica ID PEERS CLIENTS DIRECTORY` opens the log, prints `ready`, and then executes the
 //! lines of its standard input:

@@ -1,5 +1,4 @@
-//! Like `main.rs`, with a state on disk and request ids. It may use only the public API of release
-//! 0.1.2, and with the feature `orderings` that of 0.1.3.
+//! Like `main.rs`, with a state on disk and request ids.
 //!
 //! `disk-replica ID PEERS CLIENTS DIRECTORY [stable_log]` prints `installed` when it takes the
 //! state of another replica, and knows three more lines:
@@ -8,7 +7,7 @@
 //! |---|---|
 //! | `once N` | submits or retries the only request of client N; prints `answer POSITION` |
 //! | `snapshot` | drops the journals, and prints `written` |
-//! | `ordering` | prints `ordering NAME`; needs the feature `orderings` |
+//! | `ordering` | prints `ordering NAME` |
 
 use heardof_log::{Answers, Builder, Commit, Config, DiskSnapshot, DiskState, Entry, Log, OnDisk};
 use heardof_log::{RequestError, RequestId, StorageError};
@@ -17,7 +16,6 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-mod hold; // Not in earlier releases.
 
 /// The pause between commands keeps the state small.
 const PAUSE: Duration = Duration::from_millis(2);
@@ -127,23 +125,21 @@ fn main() -> Fallible {
     let mut config = Config::parse(id.parse()?, peers, clients)?;
     config.storage = Some(directory.into());
     config.compare_every = Duration::from_millis(200);
-    config.on_event = |event| {
+    let builder = Builder::new(config).on_event(|event| {
         // A replica that lacks the algorithm of the others would silently fall back to the slots.
         if event.event == "states_differ" || event.event == "ordering_missing" {
             println!("error {event}");
         }
-    };
+    });
     let builder = match ordering {
-        [] => Builder::new(config),
-        #[cfg(feature = "orderings")]
+        [] => builder,
         [name] if name == "stable_log" => {
-            Builder::new(config).ordered_by::<heardof_algorithms::StableLog<heardof_log::Batches>>()
+            builder.ordered_by::<heardof_algorithms::StableLog<heardof_log::Batches>>()
         }
         _ => return Err(format!("unknown ordering {ordering:?}").into()),
     };
 
     let state = History::open(Path::new(directory).join("history"))?;
-    let builder = hold::from_environment(builder)?; // Not in earlier releases.
     let log = builder.open(OnDisk::new(state)).wait()?;
     log.read(|_| ()).wait()?;
     println!("ready");
@@ -157,7 +153,6 @@ fn main() -> Fallible {
             }
             ["once", client] => println!("answer {}", submit(&log, client.parse()?, 0)?),
             ["snapshot"] => println!("written {}", log.snapshot().wait()?),
-            #[cfg(feature = "orderings")]
             ["ordering"] => println!("ordering {}", log.status().health.ordering()),
             ["state"] => {
                 let commands = log.read(|history| history.commands.clone()).wait()?;

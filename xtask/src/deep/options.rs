@@ -14,7 +14,7 @@ Parts [default: all]:
   fuzz         Runs every target in fuzz/ (needs a C++ compiler)
   algorithms   Compares every algorithm of the catalogue with its compiled code
   repetitions  Runs the slow tests with all the repetitions of which CI takes a sample
-  releases     Compares the API with that of every earlier release, and upgrades from them
+  releases     Upgrades from the last release and returns to it, under a longer load than in CI
   users        Installs the packages, and compares the proof records of all test data with
                their compiled crates
   conformance  Tests the leader election of the `raft` crate against its model

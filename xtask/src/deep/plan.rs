@@ -207,8 +207,8 @@ fn repetitions(cargo: &Cargo) -> Works {
 
 fn releases(cargo: &Cargo) -> Works {
     let mut upgrades = cargo.command(
-        "test --locked --profile slow --no-fail-fast --test service --test releases -- --ignored \
-         older_releases:: rolling::",
+        "test --locked --profile slow --no-fail-fast --test service --test rolling -- --ignored \
+         upgrade",
     );
     upgrades.env("HEARDOF_EARLIER", cargo.root.join(earlier::DIRECTORY));
     upgrades.env("HEARDOF_DEEP", "1");

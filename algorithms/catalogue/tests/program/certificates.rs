@@ -170,6 +170,19 @@ fn certificates_of_0_1_5_prove_an_inferred_invariant_about_sent_messages() {
     assert!(code == Some(0) && printed.contains(" 9 accepted, 0 rejected"), "{printed}");
 }
 
+/// They depend on the sources of `Replicated` and `stable_log`.
+#[test]
+#[ignore = "slow"]
+fn certificates_of_0_1_7_prove_an_object_on_replicated() {
+    if !has_solver() {
+        return;
+    }
+
+    let sample = Sample::unpack("0.1.7", "certificates");
+    let (code, printed) = run(&sample, "certify turnstile turnstile.rs --complete", "");
+    assert!(code == Some(0) && printed.contains(" accepted, 0 rejected"), "{printed}");
+}
+
 #[test]
 #[ignore = "slow"]
 fn certificates_of_partly_covered_algorithms_stay_valid() {

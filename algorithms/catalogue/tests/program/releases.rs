@@ -81,6 +81,23 @@ fn a_loop_of_0_1_6_fails_until_its_algorithm_is_repaired() {
     assert_replays(&sample, "loop.scenario corridor.rs", "passes");
 }
 
+/// `stale.jsonl` and `p1-forgets.log` are copies with one wrong line.
+#[test]
+#[ignore = "slow"]
+fn a_history_and_logs_for_judge_of_0_1_7_keep_their_verdicts() {
+    let sample = Sample::unpack("0.1.7", "judged");
+    for (files, expected_code, expected) in [
+        ("map calls.jsonl", 0, r#""answered":354"#),
+        ("map stale.jsonl", 1, r#""stale.jsonl:503""#),
+        ("relay.rs p0.log p1.log p2.log", 0, "[776,755,768]"),
+        ("relay.rs p0.log p1-forgets.log p2.log", 1, r#""p1-forgets.log:401""#),
+    ] {
+        let (code, printed) = run(&sample, &format!("judge --json {files}"), "");
+        let is_found = String::from_iter(printed.split_whitespace()).contains(expected);
+        assert!(code == Some(expected_code) && is_found, "{files}: {printed}");
+    }
+}
+
 fn assert_replays(sample: &Sample, files: &str, expected: &str) {
     let (code, printed) = run(sample, &format!("replay {files}"), "");
     assert!(code == Some(0) && printed.contains(expected), "{files}: {printed}");

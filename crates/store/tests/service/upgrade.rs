@@ -1,172 +1,108 @@
-//! Rolling upgrades under load, from the releases that `cargo run -p xtask -- earlier` builds.
+//! Rolling upgrades under load, from the release that `cargo run -p xtask -- earlier` builds.
 
 use crate::cluster::{
     Cluster, STORE, answer, fails, folder, members, metric, now, spawned, succeeds, takes_part,
     under_load,
 };
 use heardof_linear::broken;
-use heardof_test_support::earlier_program;
-use heardof_test_support::wait_until;
-use std::path::Path;
+use heardof_test_support::{earlier_program, wait_until};
 use std::process::Command;
 
-/// From 0.1.4 on, a joiner sees this in the first heartbeat, before it asks to be added.
-const LATER_FORMATS: &str = "the cluster has finalised the formats of a later release";
+#[test]
+#[ignore = "slow"]
+fn replicas_of_the_last_release_are_replaced_one_by_one_and_return() {
+    let Some(earlier) = earlier_store() else { return };
+    let mut cluster = started(&earlier, "upgrade", &["--compare", "1"]);
+    let addresses = cluster.client_addresses.clone();
+
+    let history = under_load(&addresses, now(), || {
+        for program in [STORE, &earlier] {
+            (0..3).for_each(|id| replace(&mut cluster, id, program));
+            wait_until("the states are equal", || {
+                addresses.iter().all(|address| metric(*address, "verified_slot") > Some(0))
+            });
+
+            // On the way back, the last release reads this snapshot.
+            assert_eq!(answer(addresses[1], "ZINCRBY after 1 a"), "$1");
+            succeeds(Command::new(STORE).args(["--snapshot", &addresses[1].to_string()]));
+        }
+    });
+    assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
+}
 
 #[test]
 #[ignore = "slow"]
-fn replicas_of_0_1_6_are_replaced_one_by_one() {
-    upgrade_from("0.1.6", true);
+fn a_running_cluster_that_holds_older_formats_must_finalise_them_first() {
+    let Some(earlier) = earlier_store() else { return };
+    let mut cluster = started(&earlier, "upgrade-held", &["--hold-formats", "0.1.6"]);
+    let addresses = cluster.client_addresses.clone();
+    let all_have = |name| addresses.iter().all(|address| metric(*address, name) == Some(1));
+    wait_until("the formats are held", || all_have("formats_held"));
+
+    // The refused member keeps its hold, and so does the cluster.
+    cluster.options.clear();
+    cluster.kill(0);
+    let error = fails(&mut cluster.command(0, STORE));
+    assert!(error.contains("holds the formats of a release before 0.1.7"), "{error}");
+    cluster.replicas[0] = spawned(&mut cluster.command(0, &earlier));
+    assert!(takes_part(addresses[0]) && all_have("formats_held"));
+
+    let mut finalize = Command::new(STORE);
+    finalize.args(["--finalize-formats", &addresses[1].to_string()]);
+    wait_until("the finalisation succeeds", || {
+        finalize.output().is_ok_and(|it| it.status.success())
+    });
+    wait_until("the formats are final", || all_have("formats_final"));
+    (0..3).for_each(|id| replace(&mut cluster, id, STORE));
 }
 
 #[test]
 #[ignore = "slow"]
-fn release_0_1_6_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
-    hold_and_finalize("0.1.6", LATER_FORMATS);
+fn the_last_release_restores_a_backup_of_this_one() {
+    let Some(earlier) = earlier_store() else { return };
+    let cluster = started(STORE, "upgrade-backup", &[]);
+    let storage = folder("upgrade-restored");
+    let backup = storage.join("backup");
+    let contact = cluster.client_addresses[0].to_string();
+    succeeds(Command::new(STORE).args(["--backup", &contact, "--to"]).arg(&backup));
+
+    let mut restored = Cluster::new(1);
+    restored.storage = Some(storage);
+    succeeds(restored.command(0, &earlier).arg("--restore").arg(&backup));
+    restored.replicas = vec![spawned(&mut restored.command(0, &earlier))];
+    assert_eq!(answer(restored.client_addresses[0], "SCARD before"), ":3");
 }
 
-/// CI leaves these to `cargo run -p xtask -- deep releases`.
-mod older_releases {
-    use super::*;
-
-    #[test]
-    #[ignore = "slow"]
-    fn replicas_of_0_1_0_are_replaced_one_by_one() {
-        upgrade_from("0.1.0", false);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn replicas_of_0_1_1_are_replaced_one_by_one() {
-        upgrade_from("0.1.1", true);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn replicas_of_0_1_2_are_replaced_one_by_one() {
-        upgrade_from("0.1.2", true);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn replicas_of_0_1_3_are_replaced_one_by_one() {
-        upgrade_from("0.1.3", true);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn release_0_1_3_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
-        hold_and_finalize("0.1.3", "runs an earlier release than this cluster");
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn replicas_of_0_1_4_are_replaced_one_by_one() {
-        upgrade_from("0.1.4", true);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn release_0_1_4_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
-        hold_and_finalize("0.1.4", LATER_FORMATS);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn replicas_of_0_1_5_are_replaced_one_by_one() {
-        upgrade_from("0.1.5", true);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn release_0_1_5_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
-        hold_and_finalize("0.1.5", LATER_FORMATS);
-    }
+fn earlier_store() -> Option<String> {
+    Some(earlier_program("heardof-store")?.to_str().expect("the path is UTF-8").into())
 }
 
-/// One replica that was started with `--hold-formats`, and has the set `before`.
-fn holding(release: &str, storage: &Path) -> Cluster {
-    let mut cluster = Cluster::new(1);
-    cluster.storage = Some(storage.into());
-    cluster.options = ["--hold-formats", release].map(String::from).into();
+/// Three replicas of this program that have the set `before`.
+fn started(program: &str, name: &str, options: &[&str]) -> Cluster {
+    let mut cluster = Cluster::new(3);
+    cluster.storage = Some(folder(name));
+    cluster.options = options.iter().map(|word| word.to_string()).collect();
+    cluster.replicas = (0..3).map(|id| spawned(&mut cluster.command(id, program))).collect();
 
-    let cluster = cluster.started();
+    assert!(cluster.client_addresses.iter().all(|address| takes_part(*address)));
     assert_eq!(answer(cluster.client_addresses[0], "SADD before a b c"), ":3");
     cluster
 }
 
-/// `testing/upgrade` rolls a cluster back under load.
-fn hold_and_finalize(release: &str, refusal: &str) {
-    let Some(earlier) = earlier_program(&format!("heardof-store-{release}")) else { return };
-    let earlier = earlier.to_str().expect("the path is UTF-8");
-    let storage = folder(&format!("held-{release}"));
-    let cluster = holding(release, &storage);
-    let address = cluster.client_addresses[0];
-    let contact = address.to_string();
-    wait_until("the formats are held", || metric(address, "formats_held") == Some(1));
+/// Stops a replica in order, and starts `program` on its data directory.
+fn replace(cluster: &mut Cluster, id: usize, program: &str) {
+    cluster.signal(id, "-TERM");
+    assert!(cluster.replicas[id].wait().expect("it ends").success());
+    cluster.replicas[id] = spawned(&mut cluster.command(id, program));
 
-    assert_restores(earlier, &contact, &storage);
-
-    succeeds(Command::new(STORE).args(["--finalize-formats", &contact]));
-    wait_until("the formats are final", || metric(address, "formats_final") == Some(1));
-    let mut joiner = Cluster::new(1);
-    joiner.storage = Some(storage.join("joiner"));
-    let error = fails(joiner.command(0, earlier).args(["--join", &contact]));
-    assert!(error.contains(refusal), "{error}");
-    assert_eq!(metric(address, "replicas"), Some(1));
-}
-
-/// The earlier program restores a backup from `contact`, and finds the set `before` in it.
-fn assert_restores(earlier: &str, contact: &str, storage: &Path) {
-    let backup = storage.join("backup");
-    succeeds(Command::new(STORE).args(["--backup", contact, "--to"]).arg(&backup));
-
-    let mut restored = Cluster::new(1);
-    restored.storage = Some(storage.join("restored"));
-    succeeds(restored.command(0, earlier).arg("--restore").arg(&backup));
-    restored.replicas = vec![spawned(&mut restored.command(0, earlier))];
-    assert_eq!(answer(restored.client_addresses[0], "SCARD before"), ":3");
-}
-
-/// `reports_role` says whether the heartbeats of that release contain a role. If not, `--members`
-/// lists a replica as `earlier-release`.
-fn upgrade_from(release: &str, reports_role: bool) {
-    let Some(earlier) = earlier_program(&format!("heardof-store-{release}")) else { return };
-    let earlier = earlier.to_str().expect("the path is UTF-8");
-    let mut cluster = Cluster::new(3);
-    cluster.storage = Some(folder(&format!("upgrade-{release}")));
-    let compare_often = ["--compare", "1"].map(String::from);
-    // The release without roles has no comparison of states either.
-    cluster.options = if reports_role { compare_often.to_vec() } else { vec![] };
-    cluster.replicas = (0..3).map(|id| spawned(&mut cluster.command(id, earlier))).collect();
-    cluster.options = compare_often.into();
-    let client_addresses = cluster.client_addresses.clone();
-    assert!(client_addresses.iter().all(|address| takes_part(*address)));
-    assert_eq!(answer(client_addresses[0], "SADD before a b c"), ":3");
-    let history = under_load(&client_addresses, now(), || {
-        for id in 0..3 {
-            cluster.signal(id, "-TERM");
-            assert!(cluster.replicas[id].wait().expect("it ends").success());
-            cluster.replicas[id] = cluster.replica(id);
-            assert!(takes_part(client_addresses[id]), "replica {id} votes again");
-            assert!(
-                client_addresses.iter().all(|address| answer(*address, "SCARD before") == ":3"),
-                "both releases answer"
-            );
-            let without_role = if reports_role { 0 } else { 2 - id };
-            wait_until("every replica is listed with its role", || {
-                let listed = members(client_addresses[id]);
-                let count = |role: &str| listed.matches(role).count();
-                count("earlier-release") == without_role
-                    && count("leader") + count("follower") == 3 - without_role
-            });
-        }
-        wait_until("the states are equal", || {
-            client_addresses.iter().all(|address| metric(*address, "verified_slot") > Some(0))
-        });
-    });
-    assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
-    wait_until("new commands are accepted", || {
-        answer(client_addresses[1], "ZADD after 1 a") == ":1"
+    let addresses = &cluster.client_addresses;
+    assert!(takes_part(addresses[id]), "replica {id} votes again");
+    assert!(
+        addresses.iter().all(|address| answer(*address, "SCARD before") == ":3"),
+        "both releases answer"
+    );
+    wait_until("every replica is listed with its role", || {
+        let listed = members(addresses[id]);
+        listed.matches("leader").count() + listed.matches("follower").count() == 3
     });
 }

@@ -1,10 +1,8 @@
-//! A rolling upgrade of a typed log under load, and the way back. `src/main.rs` and `src/on_disk.rs` are the
-//! replicas, and describe the lines that they read and print.
+//! A rolling upgrade from the last release under load, and the way back. The programs in `src` are
+//! the replicas, and describe the lines that they read and print.
 //!
 //! `HEARDOF_EARLIER=$(cargo run -p xtask -- earlier) cargo test -p heardof-upgrade -- --ignored`
 
-use heardof_log::OperationError;
-use heardof_log::admin::{Access, Admin};
 use heardof_net::reserve_addresses;
 use heardof_test_support::{by_tier, deliberate_delay, earlier_program, wait_until};
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,208 +27,49 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_6_keeps_every_acknowledged_command() {
-    upgrade_from("0.1.6");
+fn a_rolling_upgrade_of_a_typed_log_and_the_way_back_keep_every_acknowledged_command() {
+    let Some(earlier) = earlier_program("typed-replica") else { return };
+    let mut cluster = Cluster::under_load("typed", &earlier, None);
+
+    // A restarted replica writes a snapshot. So the current release finds one in this data
+    // directory, and only journals in the others.
+    cluster.replace(1, &earlier);
+    cluster.wait_for_snapshot(1);
+    switch_and_return(&mut cluster, &earlier, Path::new(env!("CARGO_BIN_EXE_typed-replica")));
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_6_keeps_request_ids_and_a_state_on_disk() {
-    upgrade_on_disk_from("0.1.6", None);
+fn the_way_back_from_an_upgrade_is_also_open_to_a_new_typed_log() {
+    let Some(earlier) = earlier_program("typed-replica") else { return };
+    let current = Path::new(env!("CARGO_BIN_EXE_typed-replica"));
+    switch_and_return(&mut Cluster::under_load("created", current, None), current, &earlier);
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_6_stays_ordered_by_stable_log() {
-    upgrade_on_disk_from("0.1.6", Some("stable_log"));
+fn a_rolling_upgrade_of_a_runtime_and_the_way_back_keep_every_acknowledged_command() {
+    let Some(earlier) = earlier_program("runtime-replica") else { return };
+    let current = Path::new(env!("CARGO_BIN_EXE_runtime-replica"));
+    switch_and_return(&mut Cluster::under_load("runtime", &earlier, None), &earlier, current);
 }
 
 #[test]
 #[ignore = "slow"]
-fn all_members_can_return_to_0_1_6() {
-    return_to("0.1.6", None);
+fn a_rolling_upgrade_and_the_way_back_keep_request_ids_and_a_state_on_disk() {
+    upgrade_on_disk(None);
 }
 
 #[test]
 #[ignore = "slow"]
-fn all_members_can_return_to_0_1_6_under_stable_log() {
-    return_to("0.1.6", Some("stable_log"));
+fn a_rolling_upgrade_and_the_way_back_stay_ordered_by_stable_log() {
+    upgrade_on_disk(Some("stable_log"));
 }
 
-/// CI leaves these to `cargo run -p xtask -- deep releases`.
-mod older_releases {
-    use super::*;
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_1_keeps_every_acknowledged_command() {
-        upgrade_from("0.1.1");
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_2_keeps_every_acknowledged_command() {
-        upgrade_from("0.1.2");
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_2_keeps_request_ids_and_a_state_on_disk() {
-        upgrade_on_disk_from("0.1.2", None);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_3_keeps_every_acknowledged_command() {
-        upgrade_from("0.1.3");
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_3_keeps_request_ids_and_a_state_on_disk() {
-        upgrade_on_disk_from("0.1.3", None);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_3_stays_ordered_by_stable_log() {
-        upgrade_on_disk_from("0.1.3", Some("stable_log"));
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn held_formats_let_all_members_return_to_0_1_3() {
-        return_to("0.1.3", None);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn held_formats_let_all_members_return_to_0_1_3_under_stable_log() {
-        return_to("0.1.3", Some("stable_log"));
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_4_keeps_every_acknowledged_command() {
-        upgrade_from("0.1.4");
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_4_keeps_request_ids_and_a_state_on_disk() {
-        upgrade_on_disk_from("0.1.4", None);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_4_stays_ordered_by_stable_log() {
-        upgrade_on_disk_from("0.1.4", Some("stable_log"));
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn held_formats_let_all_members_return_to_0_1_4() {
-        return_to("0.1.4", None);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn held_formats_let_all_members_return_to_0_1_4_under_stable_log() {
-        return_to("0.1.4", Some("stable_log"));
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_5_keeps_every_acknowledged_command() {
-        upgrade_from("0.1.5");
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_5_keeps_request_ids_and_a_state_on_disk() {
-        upgrade_on_disk_from("0.1.5", None);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_rolling_upgrade_from_0_1_5_stays_ordered_by_stable_log() {
-        upgrade_on_disk_from("0.1.5", Some("stable_log"));
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn held_formats_let_all_members_return_to_0_1_5() {
-        return_to("0.1.5", None);
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn held_formats_let_all_members_return_to_0_1_5_under_stable_log() {
-        return_to("0.1.5", Some("stable_log"));
-    }
-}
-
-fn return_to(release: &'static str, ordering: Option<&'static str>) {
-    let Some(earlier) = earlier_program(&format!("disk-replica-{release}")) else { return };
+fn upgrade_on_disk(ordering: Option<&'static str>) {
+    let Some(earlier) = earlier_program("disk-replica") else { return };
     let current = Path::new(env!("CARGO_BIN_EXE_disk-replica"));
-    let name = format!("{release}-return-{}", ordering.unwrap_or("slots"));
-    let mut cluster = Cluster { ordering, ..Cluster::new(&name) };
-    cluster.start_all(&earlier);
-    wait_until("the new log has switched to its ordering", || cluster.has_its_ordering());
-    (0..REPLICAS).for_each(|id| cluster.load(id));
-    cluster.retry_everywhere();
-
-    // Only one start has the setting, and that member even loses its directory afterwards.
-    cluster.hold = Some(release);
-    cluster.replace(0, current);
-    cluster.hold = None;
-    let refused = cluster.admin(0).finalize_formats();
-    assert!(matches!(refused, Err(OperationError::NotUpgraded(_))), "{refused:?}");
-    for id in 1..REPLICAS {
-        // Without the beginning of the log, they have to send their state.
-        cluster.ask(id, "snapshot", "written");
-        cluster.replace(id, current);
-    }
-    cluster.replace_with_empty(0, current);
-    cluster.retry_everywhere();
-
-    (0..REPLICAS).for_each(|id| _ = cluster.ask(id, "snapshot", "written"));
-    cluster.wait_for_progress();
-    (0..REPLICAS).for_each(|id| cluster.replace(id, &earlier));
-    cluster.retry_everywhere();
-    crash_and_check(&mut cluster, &earlier);
-
-    // All members can also return at once, after a crash.
-    cluster.hold = Some(release);
-    crash_and_check(&mut cluster, current);
-    (0..REPLICAS).for_each(|id| cluster.load(id));
-    cluster.wait_for_progress();
-    crash_and_check(&mut cluster, &earlier);
-
-    crash_and_check(&mut cluster, current);
-    cluster.admin(1).finalize_formats().expect("all members are upgraded");
-    cluster.expect_refusal(2, &earlier);
-    crash_and_check(&mut cluster, current);
-    cluster.retry_everywhere();
-}
-
-/// The names and contents of the files in a directory, except for the lock. That has no data: a
-/// replica with slow syncs writes to it to probe its disk, and every start empties it.
-fn files_in(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
-    let entries = std::fs::read_dir(directory).expect("the replica has run");
-    let paths = entries.map(|entry| entry.expect("it can be listed").path());
-    let paths = paths.filter(|path| !path.ends_with("lock"));
-    paths.map(|path| (path.clone(), std::fs::read(path).expect("it is a file"))).collect()
-}
-
-fn upgrade_on_disk_from(release: &str, ordering: Option<&'static str>) {
-    let Some(earlier) = earlier_program(&format!("disk-replica-{release}")) else { return };
-    let current = Path::new(env!("CARGO_BIN_EXE_disk-replica"));
-    let name = format!("{release}-on-disk-{}", ordering.unwrap_or("slots"));
-    let mut cluster = Cluster { ordering, ..Cluster::new(&name) };
-    cluster.start_all(&earlier);
-    wait_until("the new log has switched to its ordering", || cluster.has_its_ordering());
-    (0..REPLICAS).for_each(|id| cluster.load(id));
+    let mut cluster = Cluster::under_load(ordering.unwrap_or("slots"), &earlier, ordering);
     cluster.retry_everywhere();
 
     // The first step can be undone. Afterwards no replica has the beginning of the log.
@@ -247,27 +86,29 @@ fn upgrade_on_disk_from(release: &str, ordering: Option<&'static str>) {
         cluster.replace(upgraded, current);
         cluster.retry_everywhere();
     }
-
     crash_and_check(&mut cluster, current);
+    cluster.retry_everywhere();
+
+    // The last release reads the snapshots of this one.
+    (0..REPLICAS).for_each(|id| _ = cluster.ask(id, "snapshot", "written"));
+    cluster.load_all();
+    switch_and_return(&mut cluster, current, &earlier);
     cluster.retry_everywhere();
 }
 
-fn upgrade_from(release: &str) {
-    let Some(earlier) = earlier_program(&format!("typed-replica-{release}")) else { return };
-    let current = Path::new(env!("CARGO_BIN_EXE_typed-replica"));
-    let mut cluster = Cluster::new(release);
-    cluster.start_all(&earlier);
-    (0..REPLICAS).for_each(|id| cluster.load(id));
-    cluster.wait_for_progress();
-
-    // A restarted replica writes a snapshot. So the current release finds one in this data
-    // directory, and only journals in the others.
-    cluster.replace(1, &earlier);
-    cluster.wait_for_snapshot(1);
-    for id in 0..REPLICAS {
-        cluster.replace(id, current);
+/// Replaces the program `first` by `second` and back: one member at a time, and then all members
+/// at once after a crash.
+fn switch_and_return(cluster: &mut Cluster, first: &Path, second: &Path) {
+    for program in [second, first] {
+        (0..REPLICAS).for_each(|id| cluster.replace(id, program));
+        crash_and_check(cluster, program);
+        cluster.load_all();
     }
-    crash_and_check(&mut cluster, current);
+
+    for program in [second, first] {
+        crash_and_check(cluster, program);
+        cluster.load_all();
+    }
 }
 
 /// All replicas crash under load, and restart from their data directories.
@@ -316,14 +157,13 @@ impl Drop for Replica {
     }
 }
 
+#[derive(Default)]
 struct Cluster {
     directory: PathBuf,
     /// The addresses for peers, followed by those for clients.
     addresses: Vec<SocketAddr>,
     /// The algorithm that orders the commands instead of the slots.
     ordering: Option<&'static str>,
-    /// The release whose formats the next replicas are started to hold.
-    hold: Option<&'static str>,
     replicas: Vec<Replica>,
     clients: u32,
     proposed: BTreeSet<String>,
@@ -333,23 +173,22 @@ struct Cluster {
 }
 
 impl Cluster {
-    fn new(name: &str) -> Cluster {
-        let directory =
-            Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("typed-upgrade-{name}"));
+    /// A new cluster of this program, whose members all acknowledge commands.
+    fn under_load(name: &str, program: &Path, ordering: Option<&'static str>) -> Cluster {
+        let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("upgrade-of-{name}"));
         // It exists only if the test ran before.
         let _ = std::fs::remove_dir_all(&directory);
-        let addresses = reserve_addresses(2 * REPLICAS).expect("there are free ports").leak();
-        Cluster {
+        let mut cluster = Cluster {
             directory,
-            addresses,
-            ordering: None,
-            hold: None,
-            replicas: vec![],
-            clients: 0,
-            proposed: BTreeSet::new(),
-            acknowledged: BTreeSet::new(),
-            answers: BTreeMap::new(),
-        }
+            addresses: reserve_addresses(2 * REPLICAS).expect("there are free ports").leak(),
+            ordering,
+            ..Cluster::default()
+        };
+
+        cluster.start_all(program);
+        wait_until("the new log has switched to its ordering", || cluster.has_its_ordering());
+        cluster.load_all();
+        cluster
     }
 
     fn spawn(&self, id: usize, program: &Path) -> Replica {
@@ -361,8 +200,7 @@ impl Cluster {
         command
             .args([id.to_string(), list(peers), list(clients)])
             .arg(self.directory.join(id.to_string()))
-            .args(self.ordering)
-            .envs(self.hold.map(|release| ("HOLD_FORMATS", release)));
+            .args(self.ordering);
         let mut process = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -403,37 +241,6 @@ impl Cluster {
         self.wait_for_progress();
     }
 
-    fn admin(&self, id: usize) -> Admin {
-        let access = Access::of("", None).expect("it needs no file");
-        Admin::new(&access, self.addresses[REPLICAS + id].into())
-    }
-
-    /// Replaces a member of a finalised cluster by a program of an earlier release, first with its
-    /// data directory and then with an empty one. The data directory stays as it is.
-    fn expect_refusal(&mut self, id: usize, earlier: &Path) {
-        self.send(id, "close");
-        assert!(self.wait_for_exit(id), "replica {id} closes without an error");
-        let directory = self.directory.join(id.to_string());
-        let before = files_in(&directory);
-        self.replicas[id] = self.spawn(id, earlier);
-        assert!(!self.wait_for_exit(id), "the earlier release refuses the data directory");
-        assert!(files_in(&directory) == before, "the earlier release changes no file");
-
-        let aside = directory.with_extension("aside");
-        std::fs::rename(&directory, &aside).expect("it exists");
-        self.replicas[id] = self.spawn(id, earlier);
-        let other = (id + 1) % REPLICAS;
-        self.load(other);
-        (0..commands_per_step()).for_each(|_| self.wait_for(other, "acknowledged"));
-        deliberate_delay(4 * MIN_STEP_TIME);
-        assert_eq!(self.replicas[id].lines.try_recv().ok(), None, "it gets no state, and no vote");
-
-        self.replicas[id].process.kill().expect("the replica runs");
-        self.wait_for_exit(id);
-        std::fs::remove_dir_all(&directory).expect("it has run");
-        std::fs::rename(&aside, &directory).expect("it exists");
-    }
-
     /// Submits a new request at each replica, and then retries all requests at all replicas.
     fn retry_everywhere(&mut self) {
         for id in 0..REPLICAS {
@@ -472,6 +279,11 @@ impl Cluster {
     fn load(&mut self, id: usize) {
         self.clients += 1;
         self.send(id, &format!("load {}", self.clients));
+    }
+
+    fn load_all(&mut self) {
+        (0..REPLICAS).for_each(|id| self.load(id));
+        self.wait_for_progress();
     }
 
     /// Lets the replicas compare their states, and waits until each acknowledges further commands.

@@ -1,9 +1,10 @@
 //! Three members of a runtime of release 0.1.2, each with a checkpoint and a later journal. p0
 //! and p1 were not closed.
 
+use super::{wait, wait_all};
 use heardof_algorithms::Raft;
 use heardof_net::reserve_addresses;
-use heardof_runtime::{Batch, Cluster, Pending, Runtime, TransportKind};
+use heardof_runtime::{Batch, Cluster, Runtime, TransportKind};
 use heardof_test_support::Sample;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -51,22 +52,22 @@ fn check(member: &Member, count: u64) {
 fn a_runtime_of_0_1_2_reopens() {
     let sample = Sample::unpack("0.1.2", "orders");
     let addresses = reserve_addresses(3).expect("there are free ports").leak();
-    let start = |id: usize| -> Pending<Member> {
+    let start = |id: usize| {
         let cluster = Cluster::local("orders", TransportKind::Tcp, addresses.clone());
-        Runtime::builder(cluster, id).storage(sample.join(id.to_string())).start(())
+        Member::builder(cluster, id).storage(sample.join(id.to_string())).start(())
     };
 
     // Alone, a member can have its orders only from its own directory.
     for (id, count) in [COUNT, COUNT, SHARED].into_iter().enumerate() {
-        let member = start(id).wait().expect("it starts");
+        let member = wait(start(id));
         check(&member, count);
-        member.close().wait().expect("the member runs");
+        wait(member.close());
     }
 
-    let members = [0, 1, 2].map(start).map(|pending| pending.wait().expect("it starts"));
-    members.iter().zip(COUNT..).for_each(|(member, k)| {
-        assert_eq!(member.submit(order(k)).wait().expect("the member runs"), k)
-    });
+    let members = wait_all((0..3).map(start));
+    for (member, k) in members.iter().zip(COUNT..) {
+        assert_eq!(wait(member.submit(order(k))), k);
+    }
     members.iter().for_each(|member| check(member, COUNT + 3));
-    members.iter().for_each(|member| member.close().wait().expect("the member runs"));
+    wait_all(members.iter().map(Runtime::close));
 }
