@@ -114,14 +114,13 @@ impl Builder {
         self
     }
 
-    /// Makes the cluster write only what this earlier release can read, also after its last member
-    /// is upgraded, so that all replicas can return to that release. Features that need newer
-    /// formats are off meanwhile.
+    /// Makes the cluster write only what this earlier release can read, so that all replicas can
+    /// return to it until [`Log::finalize_formats`].
     ///
-    /// Set it before the last member is upgraded, on one replica or more. Every member stores the
-    /// hold, and keeps it through a restart without this setting. Only [`Log::finalize_formats`]
-    /// ends it. If the formats are final already, the replica starts and warns with the event
-    /// `hold_ignored`. [`Health::formats`](crate::Health::formats) shows what applies.
+    /// Release 0.1.7 has the formats of this one, and needs no hold. This release cannot write the
+    /// formats before those. With such a hold, a data directory whose formats are not final is
+    /// refused and stays unchanged. Any other replica starts, and warns with the event
+    /// `hold_ignored`.
     pub fn hold_formats(mut self, release: Release) -> Builder {
         // No finalisation could end a hold of the current formats, so none is stored.
         self.settings.hold = release.needs_hold().then_some(release);

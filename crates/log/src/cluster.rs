@@ -1,7 +1,7 @@
 //! The identity of a cluster, and the check whether two replicas belong to the same one.
 //!
-//! The leader proposes a [`Charter`] as soon as all members run a release that knows charters. The
-//! first one in the log counts. Until a replica knows the charter, it is recognised by the founders
+//! The leader proposes a [`Charter`] as soon as all members answer. The first one in the log
+//! counts. Until a replica knows the charter, it is recognised by the founders
 //! of its log. A restore or a recovery begins another cluster: see [`Fork`].
 //!
 //! | module | has |
@@ -32,11 +32,11 @@ use std::fmt;
 use std::num::NonZeroU64;
 use std::str::FromStr;
 
-/// The version of the protocol between replicas that this release speaks. Charters exist since 2,
-/// commands with tag 2 since 3, groups and stamped journals since 4, forced seals since 5,
-/// rules 2 in stamps since 6, tag 3 since 7, and takeovers and the offset of the clock since 8.
-/// Earlier releases report nothing. An operator can [hold](crate::cluster::formats) what is new from 5 on.
+/// The version of the protocol between replicas that this release speaks. It also names the
+/// [formats] that a release writes.
 pub(crate) const PROTOCOL: u32 = 8;
+/// The oldest protocol that this release speaks and writes: that of 0.1.7.
+pub(crate) const MIN_PROTOCOL: u32 = 8;
 
 /// The identity of a cluster: a random number that is drawn once, and that all its replicas store.
 /// It is shown as 32 hexadecimal digits.
@@ -55,13 +55,11 @@ impl fmt::Display for ClusterId {
     }
 }
 
-/// The log entry that gives a cluster its identity: `cluster ID FOUNDER..`. It also says that all
-/// members speak at least [`PROTOCOL`] 2.
+/// The log entry that gives a cluster its identity: `cluster ID FOUNDER..`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Charter {
     pub(crate) id: ClusterId,
-    /// They may end with a digest of the first configuration. Releases that do not know the digest
-    /// take it for one more founder.
+    /// They may end with a digest of the first configuration.
     pub(crate) founders: Founders,
 }
 
@@ -103,21 +101,22 @@ impl FromStr for Charter {
 }
 
 /// What a replica says about its cluster, in the first message of each connection.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Credentials {
-    /// Its release knows no charters.
-    #[default]
-    EarlierRelease,
     /// It does not know a charter yet. The list is empty if it has not begun the log.
     Founded(Founders),
     Chartered(Charter),
 }
 
+impl Default for Credentials {
+    fn default() -> Credentials {
+        Credentials::Founded(Founders(vec![]))
+    }
+}
+
 /// Why two replicas must not work together.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Mismatch {
-    /// This cluster has an identity, which the release of the other replica cannot check.
-    EarlierRelease,
     Identity {
         own: ClusterId,
         theirs: ClusterId,
@@ -132,9 +131,6 @@ pub(crate) enum Mismatch {
 impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Mismatch::EarlierRelease => f.write_str(
-                "the other replica runs an earlier release, but this cluster is upgraded",
-            ),
             Mismatch::Identity { own, theirs } => write!(f, "cluster {own} here, {theirs} there"),
             Mismatch::Commands => f.write_str("it has executed commands that this log lacks"),
             Mismatch::Founders => f.write_str("the logs were begun by different replicas"),
@@ -160,15 +156,12 @@ impl Credentials {
     /// Whether a replica with these credentials may work with one that has `theirs`.
     #[inline]
     pub(crate) fn admit(&self, theirs: &Credentials) -> Result<(), Mismatch> {
-        use Credentials::{Chartered, EarlierRelease, Founded};
+        use Credentials::{Chartered, Founded};
         match (self, theirs) {
             _ if injected(Bug::IdentityUnchecked) => Ok(()),
             (Chartered(own), Chartered(theirs)) if own.id == theirs.id => Ok(()),
             (Chartered(own), Chartered(theirs)) => {
                 Err(Mismatch::Identity { own: own.id, theirs: theirs.id })
-            }
-            (Chartered(_), EarlierRelease) | (EarlierRelease, Chartered(_)) => {
-                Err(Mismatch::EarlierRelease)
             }
             (
                 Founded(own) | Chartered(Charter { founders: own, .. }),
@@ -193,9 +186,7 @@ mod tests {
             (chartered("cluster a 1 2"), founded(&[2, 3]), true),
             (chartered("cluster a 1 2"), founded(&[3, 4]), false),
             (chartered("cluster a 1 2"), founded(&[]), true),
-            (chartered("cluster a"), Credentials::EarlierRelease, false),
             (founded(&[1]), founded(&[2]), false),
-            (founded(&[1]), Credentials::EarlierRelease, true),
         ] {
             assert_eq!(
                 [one.admit(&other).is_ok(), other.admit(&one).is_ok()],

@@ -20,7 +20,7 @@ mod sizes;
 mod snapshots;
 mod start;
 
-pub(crate) use contents::{Contents, ReadLock, StoredSnapshot};
+pub(crate) use contents::{Contents, ReadLock, StoredSnapshot, has_unfinalized_log};
 pub(crate) use offline::{Purpose, Unfinished};
 
 use crate::cluster::directory::Location;
@@ -39,7 +39,7 @@ use files::{Files, RESERVE, is_full};
 use heardof_net::NetError;
 use heardof_node::InstanceId;
 use heardof_node::storage::Owner;
-use journal_file::{GROWTH_BYTES, JournalFile, Layout, NextJournal};
+use journal_file::{GROWTH_BYTES, JournalFile, NextJournal};
 use load::{Loaded, Loader, Restoring, load};
 use sizes::JOURNAL_BYTES;
 use snapshots::Snapshots;
@@ -48,8 +48,6 @@ use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// The first [protocol](crate::cluster::PROTOCOL) whose release reads stamped journals.
-const STAMPS_PROTOCOL: u32 = 4;
 /// The pause before a write to a full disk is tried again, and before the next attempt to free
 /// space, in nanoseconds.
 const RETRY_WRITE: u64 = 100_000_000;
@@ -69,8 +67,6 @@ pub struct Disk {
     /// What that range was before this start, while the start may still be withdrawn.
     before_start: Option<Range<u64>>,
     next: Option<NextJournal>,
-    /// That of the journals that are prepared from now on.
-    layout: Layout,
     /// How many temporary files have been named.
     temporaries: u64,
     /// How many bytes of journals there are since the last snapshot, without the current one.
@@ -194,7 +190,6 @@ impl Disk {
             filled: loaded.filled.clone(),
             before_start: None,
             next: None,
-            layout: Layout::Plain,
             temporaries: 0,
             older_bytes: 0,
             votes: loaded.past.votes.clone(),
@@ -327,15 +322,6 @@ impl Disk {
     /// Says whether a snapshot should wait, if it can.
     pub(crate) fn postpone(&mut self, is_postponed: bool) {
         self.snapshots.is_postponed = is_postponed;
-    }
-
-    /// All replicas speak this protocol. Until the last one is upgraded, this one can return to the
-    /// earlier release.
-    #[inline]
-    pub(crate) fn note_protocol(&mut self, protocol: u32) {
-        if protocol >= STAMPS_PROTOCOL {
-            self.layout = Layout::Stamped;
-        }
     }
 
     /// The name of a file that keeps a directory from being new. With `is_shared`, only the files
@@ -588,7 +574,7 @@ impl Disk {
         let next = self.next.take().unwrap_or_else(|| {
             let path = self.temporary_path();
             let size = sizes::next(&self.files.env, used, capacity);
-            NextJournal::start(&self.files, path, self.layout, size)
+            NextJournal::start(&self.files, path, size)
         });
         let size = next.size;
         let margin = sizes::margin(&self.files.env, capacity);

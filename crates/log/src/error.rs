@@ -1,5 +1,6 @@
 //! Why a replica does not start, or stops.
 
+use crate::cluster::formats::{Outdated, Release};
 use crate::cluster::{ClusterId, Mismatch};
 use crate::machine::Fault;
 use crate::ordering::segment::{OrderingId, Segment};
@@ -36,6 +37,15 @@ pub(crate) enum ReplicaError {
          stored data is intact"
     )]
     LaterFormats,
+    /// The formats of this replica are not final, and the replica with this name would not follow.
+    #[error("{0} {1}")]
+    Outdated(String, Outdated),
+    #[error(
+        "this release cannot hold the formats of {0}; to keep that way back, run 0.1.7. To give it \
+         up, remove the hold from the settings: the formats then become final. The data directory \
+         is unchanged"
+    )]
+    ImpossibleHold(Release),
     /// The data of this replica belongs to another cluster than the other members.
     #[error(
         "the data of this replica belongs to another cluster ({0}); check its addresses, and \

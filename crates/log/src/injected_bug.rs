@@ -152,8 +152,6 @@ heardof_core::bugs! {
     GroupTooNew "group-too-new",
     /// A program proposes its own version of the commands, whatever the other members understand.
     NewestVersionProposed "newest-version-proposed",
-    /// A hold of the formats binds only the replica that was started with it.
-    HoldNotShared "hold-not-shared",
     /// A subscriber is not told that a snapshot has replaced entries.
     GapUnreported "gap-unreported",
     /// Entries that an algorithm commits after a seal are applied.

@@ -298,7 +298,7 @@ impl Journal {
             self.log.put_parts(STANDING, None, &[self.standing.to_string().as_bytes()]);
         }
         (self.sealed, self.sealed_epoch) = (self.noted, replica.members().epoch);
-        // Earlier releases ignore this word, and their next journal ends the hold.
+        // The held release ignores this word, whereas it would refuse a line in the standing.
         let hold = self.standing.formats.hold().map(|protocol| u64::from(protocol).to_le_bytes());
         let hold = hold.as_slice().as_flattened();
         self.log.put_parts(

@@ -17,7 +17,6 @@ use crate::machine::programs::{Attestation, Query, Reply};
 use crate::operation::Action;
 use crate::progress::Heartbeat;
 use crate::replica::{ForwardReason, Incarnations, RunEnd};
-use crate::snapshot::SnapshotId;
 use std::ops::Range;
 
 /// The first byte of a connection between replicas: no protocol of clients begins with it.
@@ -31,7 +30,7 @@ pub(crate) const MAX_MESSAGE_BYTES: usize = 512 * 1024;
 pub(crate) enum Message<'a> {
     /// The first message, if the replicas have a secret.
     Secret(&'a [u8]),
-    /// Question and answer have this form. A release without heartbeats answers with other text.
+    /// Question and answer have this form.
     Heartbeat(Box<Heartbeat>),
 
     /// Commands of the sender's clients.
@@ -55,8 +54,7 @@ pub(crate) enum Message<'a> {
         question: u64,
         slot: u64,
     },
-    /// For reads under an algorithm: where do your committed entries end? Release 0.1.3 takes it
-    /// for `AskReach`, whose marker answers the read as well.
+    /// For reads under an algorithm: where do your committed entries end?
     Poll {
         question: u64,
     },
@@ -98,15 +96,9 @@ pub(crate) enum Message<'a> {
         id: u64,
         head: u64,
     },
-    /// The same for a release without streams. The snapshot has no id while it is being written.
-    OfferSnapshot {
-        slot: u64,
-        id: Option<SnapshotId>,
-    },
-    /// Why the state cannot be copied now. An earlier release closes the connection, and so turns
-    /// to another replica, too.
+    /// Why the state cannot be copied now.
     NoCopy(&'a [u8]),
-    /// Send these bytes of the stream with this id, or of the snapshot with this digest.
+    /// Send these bytes of the stream with this id.
     AskParts {
         id: u64,
         range: Range<u64>,
@@ -123,12 +115,6 @@ pub(crate) enum Message<'a> {
         length: u64,
         digest: u64,
     },
-    /// A part of a snapshot of this length. The earliest release sends all of them unasked.
-    OldPart {
-        length: u64,
-        place: u64,
-        bytes: &'a [u8],
-    },
 
     /// Only between replicas that report their programs.
     Query(Query<'a>),
@@ -140,7 +126,8 @@ pub(crate) enum Message<'a> {
     Members(Members),
     /// Add or remove a member.
     ChangeMembers(&'a str),
-    /// Do you know the commands of version 2? An earlier version answers with the members.
+    /// Do you know the store's commands of version 2? A member of 0.1.7 uses them only after all
+    /// have answered, or one of them is in the log.
     AskVersion,
     /// The sender knows them.
     Version,
@@ -153,12 +140,9 @@ pub(crate) enum Message<'a> {
 /// Who asks for the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Asker {
-    /// It understands no streams.
-    EarlierRelease,
     /// It may have a part of the stream with this id.
     Behind { resumed: Option<u64> },
-    /// The same, but it lacks the founding state, so slots are of no use. Release 0.1.5 takes it
-    /// for `Behind`.
+    /// The same, but it lacks the founding state, so slots are of no use.
     Stateless { resumed: Option<u64> },
     /// It needs the state of an authority, from this slot or a later one, in place of its own.
     Replacing { resumed: Option<u64> },
@@ -193,11 +177,11 @@ pub(crate) struct Envelope<'a> {
     body: &'a [u8],
 }
 
+/// The numbers 4 and 15 belong to releases before 0.1.7.
 mod kind {
     pub(super) const PROPOSE: u8 = 1;
     pub(super) const ASK_LOG: u8 = 2;
     pub(super) const DECIDED: u8 = 3;
-    pub(super) const OLD_PART: u8 = 4;
     pub(super) const ASK_POSITION: u8 = 5;
     pub(super) const POSITION: u8 = 6;
     pub(super) const TEXT: u8 = 7;
@@ -208,7 +192,6 @@ mod kind {
     pub(super) const PASS_ON: u8 = 12;
     pub(super) const AFRESH: u8 = 13;
     pub(super) const LEAD: u8 = 14;
-    pub(super) const OFFER_SNAPSHOT: u8 = 15;
     pub(super) const ASK_PARTS: u8 = 16;
     pub(super) const PART: u8 = 17;
     pub(super) const OFFER_STREAM: u8 = 18;
@@ -293,7 +276,6 @@ impl Message<'_> {
 
             Message::AskLog { slot, asker } => {
                 let (mark, resumed) = match asker {
-                    Asker::EarlierRelease => (&[][..], None),
                     Asker::Behind { resumed } => (BEHIND, resumed),
                     Asker::Stateless { resumed } => (&[STATELESS][..], resumed),
                     Asker::Replacing { resumed } => (&[REPLACING][..], resumed),
@@ -314,9 +296,6 @@ impl Message<'_> {
             Message::OfferStream { slot, id, head } => {
                 put(out, kind::OFFER_STREAM, &[slot, id, head], &[])
             }
-            Message::OfferSnapshot { slot, id } => {
-                put(out, kind::OFFER_SNAPSHOT, &[slot], &id.map_or(vec![], SnapshotId::to_bytes))
-            }
             Message::NoCopy(why) => put(out, kind::NO_COPY, &[0], why),
             Message::AskParts { id, ref range } => {
                 put(out, kind::ASK_PARTS, &[id, range.start, range.end], &[])
@@ -324,9 +303,6 @@ impl Message<'_> {
             Message::Part { id, place, bytes } => put(out, kind::PART, &[id, place], bytes),
             Message::StreamEnd { id, length, digest } => {
                 put(out, kind::STREAM_END, &[id, length, digest], &[])
-            }
-            Message::OldPart { length, place, bytes } => {
-                put(out, kind::OLD_PART, &[length, place], bytes)
             }
 
             Message::Query(Query::Answers { position }) => {
@@ -376,7 +352,7 @@ impl<'a> Envelope<'a> {
         self.kind == kind::TEXT && Heartbeat::is_in(self.body)
     }
 
-    /// An operator shows no credentials, and the earliest release answers a heartbeat without them.
+    /// An operator shows no credentials.
     #[inline]
     pub(crate) fn may_be_anonymous(&self) -> bool {
         matches!(self.kind, kind::SECRET | kind::TEXT)
@@ -385,10 +361,7 @@ impl<'a> Envelope<'a> {
     /// Whether it brings or offers slots of the sender's log.
     #[inline]
     pub(crate) fn has_history(&self) -> bool {
-        matches!(
-            self.kind,
-            kind::DECIDED | kind::OLD_PART | kind::OFFER_SNAPSHOT | kind::OFFER_STREAM
-        )
+        matches!(self.kind, kind::DECIDED | kind::OFFER_STREAM)
     }
 
     /// `None`: it is malformed, or an answer from a caller.
@@ -411,7 +384,7 @@ impl<'a> Envelope<'a> {
             kind::ASK_LOG => {
                 let resumed = body.last_chunk().copied().map(u64::from_le_bytes);
                 let asker = match body {
-                    [] => Asker::EarlierRelease,
+                    [] => return None,
                     LEARNER => Asker::Learner,
                     [STATELESS, ..] => Asker::Stateless { resumed },
                     [REPLACING, ..] => Asker::Replacing { resumed },
@@ -451,12 +424,6 @@ impl<'a> Envelope<'a> {
                 id: take_word(&mut body)?,
                 head: last_word(body)?,
             },
-            kind::OFFER_SNAPSHOT if body.is_empty() => {
-                Message::OfferSnapshot { slot: word, id: None }
-            }
-            kind::OFFER_SNAPSHOT => {
-                Message::OfferSnapshot { slot: word, id: Some(SnapshotId::from_bytes(word, body)?) }
-            }
             kind::ANSWERS => {
                 let term = take_word(&mut body)?;
                 let answers = last_word(body)?;
@@ -470,9 +437,6 @@ impl<'a> Envelope<'a> {
                 length: take_word(&mut body)?,
                 digest: last_word(body)?,
             },
-            kind::OLD_PART => {
-                Message::OldPart { length: word, place: take_word(&mut body)?, bytes: body }
-            }
             _ => return None,
         })
     }

@@ -41,11 +41,11 @@
 
 use crate::Location;
 use crate::activity::Hang;
-use crate::cluster::formats::{FormatReport, Formats};
+use crate::cluster::formats::{FormatReport, Formats, Outdated};
 use crate::cluster::holders::{Claim, Holders};
 use crate::cluster::occupant::{Doubt, Presence};
 use crate::cluster::witness::{Confirmation, Witness};
-use crate::cluster::{ClusterId, Credentials, Founders};
+use crate::cluster::{ClusterId, Credentials, Founders, MIN_PROTOCOL};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
 use crate::machine::founding::FoundingReport;
 use crate::machine::programs::ProgramReport;
@@ -73,8 +73,6 @@ pub enum Role {
     Starting,
     /// It follows the log and is no member.
     Learner,
-    /// It answers, with a release that reports nothing.
-    Earlier,
     /// It does not answer.
     Silent,
     /// It shuts down, and leaves the rounds of an algorithm to the others.
@@ -82,15 +80,8 @@ pub enum Role {
 }
 
 impl Role {
-    const ALL: [Role; 7] = [
-        Role::Leader,
-        Role::Follower,
-        Role::Starting,
-        Role::Learner,
-        Role::Earlier,
-        Role::Silent,
-        Role::Closing,
-    ];
+    const ALL: [Role; 6] =
+        [Role::Leader, Role::Follower, Role::Starting, Role::Learner, Role::Silent, Role::Closing];
 
     /// The name of the role.
     pub fn name(self) -> &'static str {
@@ -99,7 +90,6 @@ impl Role {
             Role::Follower => "follower",
             Role::Starting => "starting",
             Role::Learner => "learner",
-            Role::Earlier => "earlier-release",
             Role::Silent => "silent",
             Role::Closing => "closing",
         }
@@ -122,7 +112,7 @@ pub struct Progress {
 
 impl Progress {
     pub(crate) fn votes(&self) -> bool {
-        matches!(self.role, Role::Leader | Role::Follower | Role::Earlier)
+        matches!(self.role, Role::Leader | Role::Follower)
     }
 
     /// Its name, or its identity.
@@ -150,11 +140,9 @@ pub struct Health {
     pub verified: Option<u64>,
     /// How many replicas had another state than this one when they last compared.
     pub differing: usize,
-    /// The identity of the cluster. `None` until all members run a release that knows identities,
-    /// and for a moment at the first start.
+    /// The identity of the cluster. `None` until all members have answered at the first start.
     pub cluster: Option<ClusterId>,
-    /// The latest protocol whose formats may be written. That is the final one, or else the least
-    /// one of the members and learners, up to 4; 0 until all members have reported theirs.
+    /// The protocol whose formats are written.
     pub(crate) protocol: u32,
     pub(crate) formats: Formats,
     pub(crate) versions: VersionSurvey,
@@ -303,11 +291,10 @@ pub(crate) struct Heartbeat {
     pub(crate) to: Option<Callee>,
     pub(crate) replicas: Vec<Progress>,
     pub(crate) digests: Digests,
-    /// Earlier releases send none of the following.
-    pub(crate) run: Option<u64>,
-    pub(crate) wall: Option<u64>,
-    pub(crate) epoch: Option<Epoch>,
-    pub(crate) formats: Option<FormatReport>,
+    pub(crate) run: u64,
+    pub(crate) wall: u64,
+    pub(crate) epoch: Epoch,
+    pub(crate) formats: FormatReport,
     pub(crate) versions: Option<VersionReport>,
     pub(crate) program: Option<ProgramReport>,
     pub(crate) founding: Option<FoundingReport>,
@@ -361,17 +348,21 @@ fn format_members(members: &[usize]) -> String {
 }
 
 /// The epoch in which the sender of a heartbeat takes part.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Epoch {
     pub(crate) number: u64,
     pub(crate) members: usize,
-    /// The [protocol](crate::cluster::PROTOCOL) of the sender.
+    /// The [protocol](crate::cluster::PROTOCOL) of the sender; 0 if it reports none.
     pub(crate) protocol: u32,
 }
 
 impl Heartbeat {
-    pub(crate) fn protocol(&self) -> u32 {
-        self.epoch.map_or(0, |epoch| epoch.protocol)
+    /// Why a replica whose formats are not final cannot work with the sender.
+    pub(crate) fn outdated(&self) -> Option<Outdated> {
+        if self.epoch.protocol < MIN_PROTOCOL {
+            return Some(Outdated::Release);
+        }
+        self.formats.state.has_outdated_hold().then_some(Outdated::Hold)
     }
 
     /// Whether a message about the members is a heartbeat.
@@ -390,7 +381,7 @@ impl Heartbeat {
                         version: version.parse().ok()?,
                     });
                 }
-                ["run", run, ..] => beat.run = Some(run.parse().ok()?),
+                ["run", run, ..] => beat.run = run.parse().ok()?,
                 ["to", epoch, process, identity, ..] => {
                     beat.to = Some(Callee {
                         epoch: epoch.parse().ok()?,
@@ -437,14 +428,14 @@ impl Heartbeat {
                     });
                 }
                 ["protocol", protocol, number, members, ..] => {
-                    beat.epoch = Some(Epoch {
+                    beat.epoch = Epoch {
                         number: number.parse().ok()?,
                         members: members.parse().ok()?,
                         protocol: protocol.parse().ok()?,
-                    })
+                    }
                 }
                 ["formats", finalized, hold, learners, ..] => {
-                    beat.formats = Some(FormatReport::parse(finalized, hold, learners)?)
+                    beat.formats = FormatReport::parse(finalized, hold, learners)?
                 }
                 ["versions", used, understood, ..] => {
                     beat.versions = Some(VersionReport {
@@ -497,7 +488,7 @@ impl Heartbeat {
                 ["holders", ..] => beat.holders = Holders::parse(line)?,
                 ref words @ ["claim", ..] => beat.claim = Claim::parse(words),
                 ref words @ ["suspect" | "waiver", ..] => beat.waivers.read(words)?,
-                ["wall", wall, ..] => beat.wall = Some(wall.parse().ok()?),
+                ["wall", wall, ..] => beat.wall = wall.parse().ok()?,
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
             }
@@ -506,7 +497,7 @@ impl Heartbeat {
     }
 
     pub(crate) fn presence(&self) -> Presence {
-        Presence { run: self.run, life: self.directory.map(|directory| directory.life) }
+        Presence { run: Some(self.run), life: self.directory.map(|directory| directory.life) }
     }
 
     /// The sender, and what it reports of itself.
@@ -519,10 +510,10 @@ impl Heartbeat {
 impl fmt::Display for Heartbeat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{MARK}1")?;
-        self.from.iter().try_for_each(|from| {
-            writeln!(f, "from {} {} {}", from.identity, from.applied, from.version)
-        })?;
-        self.run.iter().try_for_each(|run| writeln!(f, "run {run}"))?;
+        let Some(from) = self.from else { return Ok(()) };
+
+        writeln!(f, "from {} {} {}", from.identity, from.applied, from.version)?;
+        writeln!(f, "run {}", self.run)?;
         self.to
             .iter()
             .try_for_each(|to| writeln!(f, "to {} {} {}", to.epoch, to.process, to.identity))?;
@@ -546,17 +537,15 @@ impl fmt::Display for Heartbeat {
             let sums: Vec<_> = sums.iter().map(|(slot, sum)| format!("{slot}:{sum}")).collect();
             writeln!(f, "answers {layout} {fields} {series} {}", sums.join(","))?;
         }
-        self.epoch.iter().try_for_each(|epoch| {
-            writeln!(f, "protocol {} {} {}", epoch.protocol, epoch.number, epoch.members)
-        })?;
-        self.formats.iter().try_for_each(|formats| writeln!(f, "{formats}"))?;
+        let Epoch { number, members, protocol } = self.epoch;
+        writeln!(f, "protocol {protocol} {number} {members}")?;
+        writeln!(f, "{}", self.formats)?;
         if let Some(VersionReport { used, understood }) = self.versions {
             writeln!(f, "versions {used} {understood}")?;
         }
         self.program.iter().try_for_each(|program| writeln!(f, "{program}"))?;
         self.founding.iter().try_for_each(|founding| writeln!(f, "{founding}"))?;
         match &self.credentials {
-            Credentials::EarlierRelease => {}
             Credentials::Founded(founders) => writeln!(f, "founders{founders}")?,
             Credentials::Chartered(charter) => writeln!(f, "{charter}")?,
         }
@@ -603,7 +592,7 @@ impl fmt::Display for Heartbeat {
         }
         self.claim.iter().try_for_each(|claim| writeln!(f, "{claim}"))?;
         write!(f, "{}", self.waivers)?;
-        self.wall.iter().try_for_each(|wall| writeln!(f, "wall {wall}"))?;
+        writeln!(f, "wall {}", self.wall)?;
         self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
     }
 }
@@ -616,14 +605,31 @@ mod tests {
     fn a_heartbeat_of_a_later_version_is_understood() {
         let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nrun 4\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
                     leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
-                    state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\nversions 1 2\n\
-                    program 00000000000000ff 9 compared 8\nfounding confirmed 0:7\n\
+                    state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nprotocol 8 3 2\nformats - 4 5\nversions 1 2\n\
+                    program 00000000000000ff 9 compared 8\nfounding confirmed 0:7\nfounders 4 6\n\
                     waiting\nunheard 0,2\noutlook 5 1,2 3 stalled\npace 9\nfollows\n\
                     voteless\nrival 5 copy\nsuspect 7 24\nwaiver 8 3 900\nwall 17\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
+        let later = later.replace("founders 4 6 more", "founders 4 6");
         for read in [text, &later] {
             assert_eq!(Heartbeat::parse(read).map(|beat| beat.to_string()).as_deref(), Some(text));
         }
-        assert_eq!(Heartbeat::parse("ask 127.0.0.1:1"), None, "the answer of an earlier release");
+        assert_eq!(Heartbeat::parse("ask 127.0.0.1:1"), None);
+    }
+
+    #[test]
+    fn a_sender_before_the_oldest_protocol_is_recognised() {
+        for (lines, expected) in [
+            ("", Some(Outdated::Release)),
+            ("protocol 7 0 3\nformats 7 - 7", Some(Outdated::Release)),
+            ("protocol 8 0 3\nformats 7 7 8", Some(Outdated::Hold)),
+            ("protocol 8 0 3\nformats - 4 8", Some(Outdated::Hold)),
+            ("protocol 8 0 3\nformats - - 8", None),
+            ("protocol 8 0 3\nformats 8 - 7", None),
+            ("protocol 9 0 3\nformats 8 8 9", None),
+        ] {
+            let beat = Heartbeat::parse(&format!("heartbeat 1\nfrom 127.0.0.1:1 7 2\n{lines}"));
+            assert_eq!(beat.expect("a heartbeat").outdated(), expected, "{lines}");
+        }
     }
 }

@@ -100,7 +100,6 @@ use voting::Voting;
 
 use crate::activity::{Activity, Watchdog};
 use crate::batch::{Batch, MAX_COMMAND, Record};
-use crate::cluster::members::Members;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::programs::Deployment;
@@ -111,7 +110,6 @@ use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
 use std::fmt;
-use std::net::SocketAddr;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -564,80 +562,5 @@ impl<S> fmt::Debug for Replica<S> {
             "next slot {}, takes part {:?}, suspects {:?}",
             self.proposals.next, self.recovery.participation, self.leadership.suspicion
         )
-    }
-}
-
-/// The earlier name of [`ForwardReason`].
-#[deprecated(note = "renamed to `ForwardReason`")]
-#[doc(hidden)]
-pub use ForwardReason as Errand;
-
-/// The earlier name of [`Incarnations`].
-#[doc(hidden)]
-pub use recovery::Incarnations as Lives;
-
-/// Names of earlier versions.
-#[doc(hidden)]
-impl<S: InnerMachine> Replica<S> {
-    /// The earlier name of [`restarted`](Replica::restarted).
-    #[deprecated(note = "renamed to `restarted`")]
-    pub fn again(me: Pid, n: usize, incarnation: u64, machine: S) -> Replica<S> {
-        Replica::restarted(me, n, incarnation, machine)
-    }
-    /// The earlier name of [`recovered`](Replica::recovered).
-    #[deprecated(note = "renamed to `recovered`")]
-    pub fn back(me: Pid, n: usize, incarnation: u64, machine: S, past: Past) -> Option<Replica<S>> {
-        Replica::recovered(me, n, incarnation, machine, past)
-    }
-    /// The earlier name of [`rejoin`](Replica::rejoin).
-    #[deprecated(note = "renamed to `rejoin`")]
-    #[must_use]
-    pub fn goes_on(self, told: &Members, own: SocketAddr) -> (Replica<S>, Members) {
-        self.rejoin(told, own)
-    }
-    /// The earlier name of [`begin_log`](Replica::begin_log).
-    #[deprecated(note = "renamed to `begin_log`")]
-    pub fn has_no_past(&mut self, incarnations: Incarnations) {
-        self.begin_log(incarnations);
-    }
-    /// The earlier name of [`take_part_beyond`](Replica::take_part_beyond).
-    #[deprecated(note = "renamed to `take_part_beyond`")]
-    pub fn others_are_at(&mut self, applied: u64) {
-        self.take_part_beyond(applied);
-    }
-    /// The earlier name of [`knows_place`](Replica::knows_place).
-    #[deprecated(note = "renamed to `knows_place`")]
-    pub fn has_place(&self) -> bool {
-        self.knows_place()
-    }
-    /// The earlier name of [`has_left_epoch`](Replica::has_left_epoch).
-    #[deprecated(note = "renamed to `has_left_epoch`")]
-    pub fn moves(&self) -> bool {
-        self.has_left_epoch()
-    }
-    /// The earlier name of [`receive`](Replica::receive).
-    #[deprecated(note = "renamed to `receive`")]
-    pub fn handed(&mut self, reason: ForwardReason, incarnation: u64, records: &[u8]) {
-        self.receive(reason, incarnation, records);
-    }
-    /// The earlier name of [`votes_to_store`](Replica::votes_to_store).
-    #[deprecated(note = "renamed to `votes_to_store`")]
-    pub fn kept(&mut self) -> std::vec::Drain<'_, (u64, Vote)> {
-        self.votes_to_store()
-    }
-    /// The earlier name of [`incarnation`](Replica::incarnation).
-    #[deprecated(note = "renamed to `incarnation`")]
-    pub fn origin(&self) -> u64 {
-        self.incarnation()
-    }
-    /// The earlier name of [`incarnations`](Replica::incarnations).
-    #[deprecated(note = "renamed to `incarnations`")]
-    pub fn lives(&self) -> &Incarnations {
-        self.incarnations()
-    }
-    /// The earlier name of [`forwards_to`](Replica::forwards_to).
-    #[deprecated(note = "renamed to `forwards_to`")]
-    pub fn spokesman(&self) -> Pid {
-        self.forwards_to()
     }
 }

@@ -27,8 +27,8 @@
 //! | `startup` | asks whether an earlier incarnation of a replica without stored votes may have voted |
 //! | `founders` | compares the initial state of a replica without data with that of the cluster |
 //! | `identity` | gives the cluster its identity, and checks the identity and the history of every other replica |
-//! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
-//! | `formats` | holds the formats of an earlier release, and finalises those of this one |
+//! | `membership`, `joining` | which replicas there are, and how this one becomes one of them |
+//! | `formats` | finalises the formats, and refuses replicas that cannot read them |
 //! | `segments` | runs an algorithm in the place of the slots, by the rules in the crate's `ordering` |
 //! | `operations`, `renewal` | transfers of the leadership, snapshots on demand, backups; new and expiring certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
@@ -67,7 +67,6 @@ mod startup;
 mod timing;
 mod topology;
 mod transfer;
-mod versions;
 mod warm_up;
 
 pub use crate::metrics::Figures;
@@ -104,7 +103,6 @@ use serving::spool::Spool;
 use shutdown::Shutdown;
 use startup::{ASK_PEERS_AGAIN, Startup};
 use timing::Timing;
-use versions::Versions;
 use warm_up::WarmUp;
 
 use crate::batch::MAX_COMMAND;
@@ -185,7 +183,6 @@ pub struct Server<S, F: Protocol> {
     histories: Histories,
     comparison: Comparison,
     programs: Programs,
-    versions: Versions,
     command_versions: CommandVersions,
     formats: Negotiation,
     polls: UnansweredPolls,
@@ -310,7 +307,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             members,
             heartbeats: Schedule::default(),
             comparison: Comparison::default(),
-            versions: Versions::default(),
             outgoing: Outgoing::new(config, spool),
             catch_up: CatchUp::new(me.index(), n),
             embedded: None,
@@ -413,7 +409,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             return self.connections.flush(clients);
         }
         self.update_waiting(clients);
-        self.ask_for_versions(clients);
         self.listen_again(clients);
         self.announce_credentials(clients);
         self.serve_learners();
@@ -456,13 +451,13 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     }
 
     /// Whether a snapshot for the disk should wait: something else as large as the state is in
-    /// memory, or may be soon. During a rolling upgrade it waits, too, so that it is written in the
-    /// new format. An earlier program may need the journals as well.
+    /// memory, or may be soon. An earlier release or program may need the journals, too.
     fn postpones_snapshot(&self) -> bool {
         self.outgoing.is_there() && !self.outgoing.lacks_space
             || self.catch_up.is_fetching()
             || self.peers.has_others() && self.now < catch_up::SETTLED
-            || self.identity.is_upgrading()
+            || !self.may_write()
+            || self.identity.is_nameless()
             || self.programs.keeps_journals()
     }
 
@@ -545,14 +540,13 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             shutdown,
             now,
             waiting,
-            versions,
             health,
             outgoing,
             operators,
             events,
             ..
         } = self;
-        let state = ServerState::of(replica, versions, disk.as_ref(), connections, health);
+        let state = ServerState::of(disk.as_ref(), connections, health);
         let Connections { all, sessions, held, is_full, out, overflow, .. } = connections;
         let connection = all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
@@ -618,13 +612,3 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 }
 
 const _: () = assert!(MAX_COMMAND < crate::replica::MOST);
-
-/// The earlier name of [`Protocol`].
-#[deprecated(note = "renamed to `Protocol`")]
-#[doc(hidden)]
-pub use Protocol as Front;
-
-/// The earlier name of [`ReplicaHandle`].
-#[deprecated(note = "renamed to `ReplicaHandle`")]
-#[doc(hidden)]
-pub use ReplicaHandle as Desk;

@@ -1,31 +1,31 @@
-//! Holding the formats of the previous release, and finalising those of this one.
-//! `testing/upgrade` returns to that release itself.
+//! Final formats, and the setting that holds those of an earlier release. The simulation and
+//! `testing/upgrade` have the directories and the members of such releases.
 
 use crate::cluster::{Counters, add};
 use crate::members::{folder, with_disks};
 use heardof_log::admin::{Access, Admin};
-use heardof_log::{Builder, Config, Formats, Log, OperationError, Pending, Release, Start};
+use heardof_log::{Builder, Config, Formats, Log, Pending, Release, Start};
 use heardof_test_support::wait_until;
 use std::sync::mpsc::{Receiver, channel};
 
-const HELD: Formats = Formats::Held(Release::V0_1_3);
-
 /// Starts a replica, and returns the names of its events about formats.
-fn start(config: &Config, start: Start, holds: bool) -> (Pending<Log<Counters>>, Receiver<String>) {
+fn start(
+    config: &Config,
+    start: Start,
+    hold: Option<Release>,
+) -> (Pending<Log<Counters>>, Receiver<String>) {
     let (sender, events) = channel();
     let builder = Builder::new(config.clone()).start(start).on_event(move |event| {
         if event.event.starts_with("formats_") || event.event == "hold_ignored" {
             _ = sender.send(event.event.to_string());
         }
     });
-    let builder = if holds { builder.hold_formats(Release::V0_1_3) } else { builder };
+    let builder = hold.into_iter().fold(builder, Builder::hold_formats);
     (builder.open(Counters::default()), events)
 }
 
-/// Starts all members, of which `holder` has the setting.
-fn open(configs: &[Config], holder: Option<usize>) -> (Vec<Log<Counters>>, Vec<Receiver<String>>) {
-    let started =
-        configs.iter().map(|config| start(config, Start::Member, holder == Some(config.me)));
+fn open(configs: &[Config], hold: Option<Release>) -> (Vec<Log<Counters>>, Vec<Receiver<String>>) {
+    let started = configs.iter().map(|config| start(config, Start::Member, hold));
     let (opening, events): (Vec<_>, _) = started.unzip();
     (opening.into_iter().map(|log| log.wait().expect("it takes part")).collect(), events)
 }
@@ -35,12 +35,11 @@ fn close(logs: &[Log<Counters>]) {
     closing.into_iter().for_each(|log| log.wait().expect("it ends"));
 }
 
-fn expect(logs: &[Log<Counters>], formats: Formats) {
-    let metrics = [HELD, Formats::Final].map(|kind| Some((formats == kind).into()));
-    wait_until(&format!("the formats are {formats:?}"), || {
+fn expect_final(logs: &[Log<Counters>]) {
+    wait_until("the formats are final", || {
         logs.iter().all(|log| {
             let found = ["formats_held", "formats_final"].map(|name| log.metrics().get(name));
-            log.status().health.formats() == formats && found == metrics
+            log.status().health.formats() == Formats::Final && found == [Some(0), Some(1)]
         })
     });
 }
@@ -50,71 +49,42 @@ fn names(events: &Receiver<String>) -> Vec<String> {
 }
 
 #[test]
-fn a_hold_lasts_until_it_is_finalised_and_cannot_return() {
+fn a_directory_without_old_data_ignores_a_hold() {
     let configs = with_disks(1, &folder("formats-alone"));
-    for holder in [Some(0), None] {
-        let (logs, events) = open(&configs, holder);
+    for (hold, expected) in [
+        (Some(Release::V0_1_6), &["hold_ignored", "formats_final"][..]),
+        (Some(Release::V0_1_3), &["hold_ignored"]),
+        (Some(Release::V0_1_7), &[]),
+        (None, &[]),
+    ] {
+        let (logs, events) = open(&configs, hold);
         add(&logs[0], "a", 1).expect("it is executed");
-        expect(&logs, HELD);
+        expect_final(&logs);
+        logs[0].finalize_formats().wait().expect("they are final already");
+
         close(&logs);
-        assert_eq!(names(&events[0]), ["formats_held"]);
+        assert_eq!(names(&events[0]), expected, "{hold:?}");
     }
-
-    Builder::new(configs[0].clone()).recover(Counters::default()).expect("it has a log");
-    let (logs, events) = open(&configs, None);
-    expect(&logs, HELD);
-    for _ in 0..2 {
-        logs[0].finalize_formats().wait().expect("it is the only member");
-    }
-    expect(&logs, Formats::Final);
-    close(&logs);
-    assert_eq!(names(&events[0]), ["formats_held", "formats_final"]);
-
-    let (logs, events) = open(&configs, Some(0));
-    expect(&logs, Formats::Final);
-    close(&logs);
-    assert_eq!(names(&events[0]), ["hold_ignored"]);
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_hold_of_one_member_outlives_that_member() {
-    let folder = folder("formats-shared");
+fn the_formats_of_a_new_cluster_become_final() {
+    let folder = folder("formats-final");
     let configs = with_disks(3, &folder);
-    let name = |me: usize| configs[me].peer_addresses[me].to_string();
-    let (mut logs, _) = open(&configs, Some(2));
-    expect(&logs, HELD);
-    logs[0].remove_member(&name(2)).wait().expect("a majority is up");
-    logs.truncate(2);
-    add(&logs[1], "a", 1).expect("it is executed");
-    expect(&logs, HELD);
+    let (mut logs, _) = open(&configs, None);
+    expect_final(&logs);
 
-    close(&logs[1..]);
     let contact = configs[0].client_addresses[0].clone();
     let admin = Admin::new(&Access::of("", None).expect("it needs no file"), contact.clone());
-    wait_until("the member is missed", || !logs[0].status().health.is_ready);
-    let refused = admin.finalize_formats();
-    assert!(matches!(&refused, Err(OperationError::NotUpgraded(who)) if *who == name(1)));
-
-    logs[1] = start(&configs[1], Start::Member, false).0.wait().expect("it takes part");
-    expect(&logs, HELD);
-    admin.finalize_formats().expect("all members answer");
-    expect(&logs, Formats::Final);
+    admin.finalize_formats().expect("they are final already");
 
     // A joiner cannot know that its hold comes too late, and must not claim that it applies.
     let config = with_disks(1, &folder.join("joiner")).remove(0);
-    let (joiner, events) = start(&config, Start::Join(contact), true);
+    let (joiner, events) = start(&config, Start::Join(contact), Some(Release::V0_1_6));
     logs.push(joiner.wait().expect("it is added"));
-    expect(&logs, Formats::Final);
+    expect_final(&logs);
     close(&logs);
     let events = names(&events);
     assert!(events.contains(&"hold_ignored".into()) && !events.contains(&"formats_held".into()));
-}
-
-#[test]
-#[ignore = "slow"]
-fn without_a_hold_the_formats_become_final() {
-    let (logs, _) = open(&with_disks(3, &folder("formats-final")), None);
-    expect(&logs, Formats::Final);
-    close(&logs);
 }

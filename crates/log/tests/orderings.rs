@@ -238,14 +238,14 @@ fn members_whose_requests_the_algorithm_ignores_are_served_and_its_resilience_is
 fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
     static HAS_STALLED: AtomicBool = AtomicBool::new(false);
     const STALLING: Variant = Variant { stalls: true, ..CORRECT };
-    let mut configs = with_disks(2, &folder("stalled"));
+    let mut configs = with_disks(3, &folder("stalled"));
     configs.iter_mut().for_each(|config| config.timeout = Duration::from_millis(20));
     configs[0].on_event =
         |event| _ = HAS_STALLED.fetch_or(event.event == "ordering_stalled", SeqCst);
-    // With final formats, the log would leave the algorithm.
-    let held = |builder: Builder| builder.hold_formats(heardof_log::Release::V0_1_3);
-    let logs = open(&configs, |builder| held(builder).ordering(sequencer(STALLING))).unwrap();
+    let mut logs = open(&configs, |builder| builder.ordering(sequencer(STALLING))).unwrap();
     logs.iter().for_each(|log| await_ordering(log, "sequencer"));
+    // With all members, the log would leave the algorithm.
+    logs.remove(2).close().wait().unwrap();
 
     let _open = [0, 1].map(|who| logs[who].propose(Command::Add("a".into(), 1)));
     // By the time of its own report, each member has relayed its request to the other one.

@@ -1,28 +1,25 @@
 //! Which formats a cluster writes after an upgrade.
 //!
 //! ```text
-//!                ┌── all members run this release ──────────────┐
-//!   Pending ─────┤                                              ├──► Final
-//!                └── a replica holds ──► Held ── an operator ───┘
+//!             ┌── a majority runs 0.1.7 or later, without a hold ──┐
+//!   Pending ──┤                                                    ├──► Final
+//!             └── a replica of the cluster is final ───────────────┘
 //! ```
 //!
-//! A format that the previous release cannot read belongs to a new
-//! [protocol](crate::cluster::PROTOCOL), and is written only while
-//! [`Health::protocol`](crate::Health::protocol) is at least that one. Nothing else has to know of
-//! a hold.
+//! This release writes only the formats of [`MIN_PROTOCOL`] and later. So a replica with an older or
+//! an empty directory adds nothing to the log until those are final. If it meets an [`Outdated`]
+//! member before that, it exits, and the cluster of that member goes on as it was.
+//!
+//! A format that the previous release cannot read belongs to a new [`PROTOCOL`], and is written only
+//! when that one is [finalised](FormatState::finalized). That needs all members and learners, and
+//! an operator if one of them holds the previous protocol.
 
-use super::PROTOCOL;
+use super::{MIN_PROTOCOL, PROTOCOL};
 use std::fmt;
 use std::str::FromStr;
 
-/// The last protocol that needs no finalisation: its formats are written whenever all replicas
-/// report it.
-const LAST_UNRECORDED: u32 = 4;
-/// The first protocol whose release reads what a forced seal stores.
-pub(crate) const ENDING_PROTOCOL: u32 = 5;
-
-/// An earlier release whose formats a cluster can [hold](crate::Builder::hold_formats). It is shown
-/// and parsed as its version, such as `0.1.3`.
+/// An earlier release, as the argument of [`hold_formats`](crate::Builder::hold_formats). It is
+/// shown and parsed as its version, such as `0.1.7`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum Release {
@@ -34,14 +31,17 @@ pub enum Release {
     V0_1_5,
     /// Release 0.1.6.
     V0_1_6,
+    /// Release 0.1.7.
+    V0_1_7,
 }
 
 /// Each release with its version and its protocol, the oldest first.
-const RELEASES: [(Release, &str, u32); 4] = [
+const RELEASES: [(Release, &str, u32); 5] = [
     (Release::V0_1_3, "0.1.3", 4),
     (Release::V0_1_4, "0.1.4", 5),
     (Release::V0_1_5, "0.1.5", 6),
     (Release::V0_1_6, "0.1.6", 7),
+    (Release::V0_1_7, "0.1.7", 8),
 ];
 
 const _: () = assert!(
@@ -53,8 +53,8 @@ const _: () = assert!(
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub enum Formats {
-    /// This replica knows of no hold, or has not heard from the others yet. Without a hold the
-    /// formats become final as soon as all members and learners run this release.
+    /// This replica has not heard from enough of the others yet. Without a hold the formats then
+    /// become final.
     #[default]
     Pending,
     /// The cluster writes only what this release can read, until an operator
@@ -67,9 +67,24 @@ pub enum Formats {
 
 /// A text that names no [`Release`].
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("expected a release whose formats this one can hold: {}", Release::versions())]
+#[error("expected a release: {}", Release::versions())]
 #[non_exhaustive]
 pub struct UnknownRelease;
+
+/// Why this release cannot work with another replica.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+pub(crate) enum Outdated {
+    #[error(
+        "runs a release before 0.1.7; upgrade the cluster to 0.1.7 and finalise its formats first, \
+         or stop all members and then start them with this release"
+    )]
+    Release,
+    #[error(
+        "holds the formats of a release before 0.1.7; finalise them first (`--finalize-formats`), \
+         or stop all members and then start them with this release"
+    )]
+    Hold,
+}
 
 impl Release {
     fn row(self) -> (Release, &'static str, u32) {
@@ -83,6 +98,11 @@ impl Release {
     /// Whether this release writes something that `self` cannot read.
     pub(crate) fn needs_hold(self) -> bool {
         self.protocol() < PROTOCOL
+    }
+
+    /// Whether this release can write formats that `self` reads.
+    pub(crate) fn can_be_held(self) -> bool {
+        self.protocol() >= MIN_PROTOCOL
     }
 
     fn versions() -> String {
@@ -108,7 +128,6 @@ impl FromStr for Release {
 /// to each other. A finalisation is never undone, and only a finalisation ends a hold.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FormatState {
-    /// Greater than [`LAST_UNRECORDED`].
     finalized: Option<u32>,
     /// At least `finalized`.
     hold: Option<u32>,
@@ -125,10 +144,8 @@ impl FormatState {
 
     /// No release with an earlier protocol can take part any more.
     pub(crate) fn finalize(&mut self, protocol: u32) {
-        if protocol > LAST_UNRECORDED {
-            self.finalized = self.finalized.max(Some(protocol));
-            self.hold.take_if(|hold| *hold < protocol);
-        }
+        self.finalized = self.finalized.max(Some(protocol));
+        self.hold.take_if(|hold| *hold < protocol);
     }
 
     /// Has no effect if a later protocol is final.
@@ -143,19 +160,32 @@ impl FormatState {
         self.finalized > Some(protocol)
     }
 
-    /// The latest protocol that becomes final without an operator, unless it is final already.
-    pub(crate) fn next_automatic(self) -> Option<u32> {
-        let limit = self.hold.map_or(PROTOCOL, |hold| hold.min(PROTOCOL));
-        (limit > self.finalized.unwrap_or(LAST_UNRECORDED)).then_some(limit)
+    /// Whether the oldest formats that this release can write are final.
+    #[inline]
+    pub(crate) fn allows_writes(self) -> bool {
+        self.finalized >= Some(MIN_PROTOCOL)
     }
 
-    /// The protocol whose formats may be written, if `reported` is the least one of all replicas.
-    pub(crate) fn writable(self, reported: u32) -> u32 {
-        self.finalized.unwrap_or(reported.min(LAST_UNRECORDED))
+    /// Whether it holds formats that this release cannot write.
+    pub(crate) fn has_outdated_hold(self) -> bool {
+        self.hold.is_some_and(|hold| hold < MIN_PROTOCOL)
+    }
+
+    /// The state as other replicas learn of it. A directory keeps an outdated hold for the release
+    /// that has stored it, but this release does not ask for that hold.
+    pub(crate) fn shared(self) -> FormatState {
+        FormatState { hold: self.hold.filter(|_| !self.has_outdated_hold()), ..self }
+    }
+
+    /// The latest protocol that becomes final without an operator, unless it is final already.
+    pub(crate) fn next_automatic(self) -> Option<u32> {
+        let limit = self.shared().hold.map_or(PROTOCOL, |hold| hold.min(PROTOCOL));
+        (Some(limit) > self.finalized).then_some(limit)
     }
 
     pub(crate) fn formats(self) -> Formats {
-        let held = RELEASES.into_iter().find(|(.., protocol)| Some(*protocol) == self.hold);
+        let held =
+            RELEASES.into_iter().find(|(.., protocol)| Some(*protocol) == self.shared().hold);
         match held {
             _ if self.finalized >= Some(PROTOCOL) => Formats::Final,
             Some((release, ..)) if release.needs_hold() => Formats::Held(release),
@@ -165,7 +195,7 @@ impl FormatState {
 }
 
 /// The line `formats FINALIZED HOLD LEARNERS` of a heartbeat; `-` stands for none.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FormatReport {
     pub(crate) state: FormatState,
     /// The least protocol of the sender and of the learners that call it.
@@ -217,28 +247,27 @@ mod tests {
 
     #[test]
     fn only_a_finalisation_allows_new_formats() {
-        let held = Formats::Held(Release::V0_1_3);
-        for (steps, formats, writable, next) in [
-            (&[][..], Formats::Pending, 4, Some(8)),
-            (&["final 4"], Formats::Pending, 4, Some(8)),
-            (&["hold 4"], held, 4, None),
-            (&["hold 4", "hold 5"], held, 4, None),
-            (&["hold 4", "final 8"], Formats::Final, 8, None),
-            (&["final 8", "hold 4"], Formats::Final, 8, None),
-            (&["final 5", "hold 4"], Formats::Pending, 5, Some(8)),
-            (&["hold 5"], Formats::Held(Release::V0_1_4), 4, Some(5)),
-            (&["hold 5", "final 5"], Formats::Held(Release::V0_1_4), 5, None),
-            (&["final 6", "hold 5"], Formats::Pending, 6, Some(8)),
-            (&["final 5", "hold 6"], Formats::Held(Release::V0_1_5), 5, Some(6)),
-            (&["final 6", "hold 6"], Formats::Held(Release::V0_1_5), 6, None),
-            (&["final 7", "hold 7"], Formats::Held(Release::V0_1_6), 7, None),
+        use Formats::{Final, Pending};
+
+        // The formats, whether the hold is outdated, and the shared hold.
+        for (steps, formats, is_outdated, shared) in [
+            (&[][..], Pending, false, None),
+            (&["final 7"], Pending, false, None),
+            (&["hold 4", "hold 5"], Pending, true, None),
+            (&["final 7", "hold 7"], Pending, true, None),
+            (&["final 6", "hold 5"], Pending, false, None),
+            (&["hold 4", "final 8"], Final, false, None),
+            (&["final 8", "hold 4"], Final, false, None),
             // A member of the next release holds the formats of this one.
-            (&["hold 8"], Formats::Pending, 4, Some(8)),
-            (&["hold 8", "final 8"], Formats::Final, 8, None),
+            (&["hold 8"], Pending, false, Some(8)),
+            (&["hold 8", "final 8"], Final, false, Some(8)),
         ] {
             let state = state(steps);
-            let found = (state.formats(), state.writable(PROTOCOL), state.next_automatic());
-            assert_eq!(found, (formats, writable, next), "{steps:?}");
+            let found = (state.formats(), state.has_outdated_hold(), state.shared().hold());
+            assert_eq!(found, (formats, is_outdated, shared), "{steps:?}");
+
+            assert_eq!(state.allows_writes(), formats == Final, "{steps:?}");
+            assert_eq!(state.next_automatic(), (formats != Final).then_some(8), "{steps:?}");
         }
     }
 
@@ -259,8 +288,9 @@ mod tests {
         assert_eq!("0.1.4".parse(), Ok(Release::V0_1_4));
         assert_eq!("0.1.5".parse(), Ok(Release::V0_1_5));
         assert_eq!("0.1.6".parse(), Ok(Release::V0_1_6));
+        assert_eq!("0.1.7".parse(), Ok(Release::V0_1_7));
 
         let unknown = "0.1.2".parse::<Release>().unwrap_err();
-        assert!(unknown.to_string().ends_with(": 0.1.3, 0.1.4, 0.1.5, 0.1.6"));
+        assert!(unknown.to_string().ends_with(": 0.1.3, 0.1.4, 0.1.5, 0.1.6, 0.1.7"));
     }
 }

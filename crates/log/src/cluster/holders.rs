@@ -17,9 +17,6 @@ use super::members::Members;
 use std::fmt;
 use std::net::SocketAddr;
 
-/// The first [protocol](super::PROTOCOL) with claims and stored [witnesses](super::witness).
-pub(crate) const HOLDERS_PROTOCOL: u32 = 7;
-
 /// `claim 1 EPOCH PROCESS IDENTITY LIFE REPLACED`, in a heartbeat and then in the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Claim {

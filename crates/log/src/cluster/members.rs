@@ -133,7 +133,6 @@ pub(crate) enum Change {
 impl Change {
     pub(crate) fn request(self) -> String {
         match self {
-            // Earlier releases ignore the last word.
             Change::Add(member) => format!("add {member} protocol={PROTOCOL}"),
             Change::Remove(identity) => format!("remove {identity}"),
         }

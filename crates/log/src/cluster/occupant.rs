@@ -6,7 +6,7 @@
 use crate::injected_bug::{Bug, injected};
 use heardof_node::lineage::SILENT;
 
-/// A process, as its heartbeats describe it. Earlier releases report less.
+/// A process, as its heartbeats describe it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Presence {
     /// It changes with each start and each epoch.

@@ -7,7 +7,7 @@
 //!   life NUMBER                               drawn when the directory was created
 //!   joiner IDENTITY CLIENTS EPOCH ADMITTED    if the replica was started to join; `-` until it is a member
 //!   protocol NUMBER                           once the formats of that protocol are final
-//!   witness IDENTITY ..                       from protocol 7: what each other member has confirmed
+//!   witness IDENTITY ..                       what each other member has confirmed
 //! ```
 //!
 //! A release refuses a journal with a line or a protocol that it does not know, and so cannot

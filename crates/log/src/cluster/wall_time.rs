@@ -7,8 +7,6 @@
 
 use heardof_node::lineage::is_majority;
 
-/// The first [protocol](super::PROTOCOL) with an offset.
-pub(crate) const OFFSET_PROTOCOL: u32 = 8;
 /// Clocks that differ by at most so many milliseconds agree.
 pub(crate) const TOLERANCE: u64 = 2000;
 /// So many milliseconds pass before an error counts. A process that is paused between two readings

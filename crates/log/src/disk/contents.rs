@@ -6,7 +6,7 @@ use super::load::{Loaded, Loader, Restoring, load};
 use crate::activity::{Position, Unfinished};
 use crate::cluster::standing::Standing;
 use crate::error::ReplicaError;
-use crate::journal::{SECTOR, StoredRounds, visit_snapshot};
+use crate::journal::{Reading, SECTOR, StoredRounds, visit_snapshot};
 use crate::machine::InnerMachine;
 use crate::ordering::Orderings;
 use crate::platform::environment::Environment;
@@ -146,6 +146,26 @@ impl Loader for HeadLoader {
         let head = self.0.insert(HeadSplitter::default());
         visit_snapshot(owner, file, |part| head.put(part, |_| ()))
     }
+}
+
+/// Whether a directory has votes or a hold, and formats that an earlier release can still read. It
+/// writes nothing, not even the lock. A start reports the errors.
+pub(crate) fn has_unfinalized_log(env: &Environment, directory: &Path, owner: &Owner) -> bool {
+    let files = Files::new(env, directory);
+    let journals = files.numbers("journal").unwrap_or_default();
+
+    // Each journal begins with the standing, but the first write of the last one may be torn.
+    let mut reading = Reading::default();
+    for number in &journals[journals.len().saturating_sub(2)..] {
+        let file = files.open(&files.path("journal", *number), Mode::Read);
+        let tail = file.and_then(|file| reading.journal(owner, Some(*number), file));
+        if !matches!(tail, Ok(Ok(_))) {
+            return false;
+        }
+    }
+
+    let (past, Standing { formats, .. }) = reading.end();
+    !formats.allows_writes() && (past.votes_from.is_some() || formats.has_outdated_hold())
 }
 
 /// The owner that the newest file with a header names. Loading checks it against every file, and

@@ -19,18 +19,9 @@ const STEP_BYTES: u64 = 32 << 10;
 /// fill only about 40 MB a second.
 const MAX_PARTS_PER_SYNC: u64 = 8;
 
-/// How a journal lies in its file.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Layout {
-    /// Every release reads it.
-    Plain,
-    /// Its file can be reused as it is.
-    Stamped,
-}
-
 pub(super) struct JournalFile {
     file: Box<dyn File>,
-    /// `None` for a plain journal.
+    /// `None` for a plain journal, which a start or a full disk begins.
     stamper: Option<Stamper>,
     /// Its path, as long as it is not named `journal.N`.
     pub(super) temporary: Option<PathBuf>,
@@ -119,16 +110,15 @@ enum Stage {
 
 impl NextJournal {
     /// Begins a file of this size. A spare file takes its space anyway, so that is used whole.
-    pub(super) fn start(files: &Files, path: PathBuf, layout: Layout, size: u64) -> NextJournal {
+    pub(super) fn start(files: &Files, path: PathBuf, size: u64) -> NextJournal {
         let has_spare = files.numbers("spare").is_ok_and(|spares| !spares.is_empty());
         let size = if has_spare { files.env.scaled(JOURNAL_BYTES) } else { size };
 
         let file = Arc::new(Mutex::new(Err(io::Error::other("the next journal is not open yet"))));
         let worker = files.env.system.worker();
         let (job_files, job_path, job_file) = (files.clone(), path.clone(), file.clone());
-        worker.submit(Box::new(move || {
-            *lock(&job_file) = Draft::open(&job_files, &job_path, layout, size)
-        }));
+        worker
+            .submit(Box::new(move || *lock(&job_file) = Draft::open(&job_files, &job_path, size)));
         NextJournal {
             files: files.clone(),
             path,
@@ -186,7 +176,7 @@ impl NextJournal {
             file.inspect_err(|_| self.files.discard(&self.path))?;
         Ok(JournalFile {
             file,
-            stamper: generation.map(Stamper::new),
+            stamper: Some(Stamper::new(generation)),
             temporary: Some(self.path),
             used: 0,
             capacity: self.requested,
@@ -197,15 +187,14 @@ impl NextJournal {
 /// A file that is being prepared.
 struct Draft {
     file: Box<dyn File>,
-    /// `None` for a plain journal.
-    generation: Option<Generation>,
+    generation: Generation,
     /// How many bytes it had from an earlier use, and how many are prepared.
     old_bytes: u64,
     prepared: u64,
 }
 
 impl Draft {
-    fn open(files: &Files, path: &Path, layout: Layout, size: u64) -> io::Result<Draft> {
+    fn open(files: &Files, path: &Path, size: u64) -> io::Result<Draft> {
         if let Some(spare) = files.numbers("spare")?.first() {
             // Durably, for its old name must not come back with new content.
             files.rename(&files.path("spare", *spare), path)?;
@@ -214,10 +203,9 @@ impl Draft {
         let old_bytes = file.length()?.min(size);
         file.set_length(old_bytes)?;
 
-        let mut draft = Draft { file, generation: None, old_bytes, prepared: 0 };
-        if layout == Layout::Stamped {
-            let earlier = draft.read_next(&mut [0; SECTOR]).and_then(Generation::of);
-            draft.generation = Some(earlier.map_or(Generation::FIRST, Generation::next));
+        let mut draft = Draft { file, generation: Generation::FIRST, old_bytes, prepared: 0 };
+        if let Some(earlier) = draft.read_next(&mut [0; SECTOR]).and_then(Generation::of) {
+            draft.generation = earlier.next();
         }
         Ok(draft)
     }
@@ -242,9 +230,9 @@ impl Draft {
         let mut has_written = false;
         while self.prepared < end {
             let offset = self.prepared;
-            let is_reusable = self.generation.is_some_and(|generation| {
-                self.read_next(&mut buffer).is_some_and(|old| generation.ignores(offset, old))
-            });
+            let generation = self.generation;
+            let is_reusable =
+                self.read_next(&mut buffer).is_some_and(|old| generation.ignores(offset, old));
             if !is_reusable {
                 buffer.fill(FILLER);
                 self.file.write_all_at(&buffer, offset)?;

@@ -1,9 +1,9 @@
-//! The bytes of every message. Earlier releases send and expect them, so no row may change.
+//! The bytes of every message. The previous release sends and expects them, so no row may change.
 
 use super::Message::*;
 use super::{
     Action, Asker, Attestation, Envelope, ForwardReason, Incarnations, Message, PeerState, RunEnd,
-    Side, SnapshotId, split,
+    Side, split,
 };
 
 /// A kind, its words, and the bytes after them.
@@ -41,7 +41,6 @@ fn either_side_may_send_a_request() {
         (AskReach { question: 5 }, (9, &[5], &[])),
         (Poll { question: 5 }, (9, &[5], &[1])),
         (AskPosition { incarnation: 5 }, (5, &[5], &[])),
-        (ask_log(Asker::EarlierRelease), (2, &[5], &[])),
         (ask_log(Asker::Behind { resumed: None }), (2, &[5], &[1])),
         (ask_log(Asker::Behind { resumed: Some(6) }), (2, &[5], &[1, 6, 0, 0, 0, 0, 0, 0, 0])),
         (ask_log(Asker::Stateless { resumed: None }), (2, &[5], &[3])),
@@ -61,7 +60,6 @@ fn either_side_may_send_a_request() {
 
 #[test]
 fn only_a_callee_may_send_an_answer() {
-    let id = Some(SnapshotId { slot: 5, length: 6, part: 7, digest: 8 });
     let end = Some(RunEnd { segment: 6, slot: 7 });
     let attestation = Attestation { position: 5, term: 6, answers: 7 };
     let blank = PeerState { incarnation: 5, ..PeerState::default() };
@@ -79,14 +77,11 @@ fn only_a_callee_may_send_an_answer() {
         (LogEnd { slot: 5, time: None }, (11, &[5], &[])),
         (LogEnd { slot: 5, time: Some(6) }, (11, &[5, 6], &[])),
         (OfferStream { slot: 5, id: 6, head: 7 }, (18, &[5, 6, 7], &[])),
-        (OfferSnapshot { slot: 5, id: None }, (15, &[5], &[])),
-        (OfferSnapshot { slot: 5, id }, (15, &[5, 6], &[7, 0, 0, 0, 8, 0, 0, 0, 0, 0, 0, 0])),
         (Message::Reply(super::Reply::Answers(attestation)), (23, &[5, 6, 7], &[])),
         (Message::Reply(super::Reply::Trial { number: 5, refusal: b"no" }), (25, &[5], b"no")),
         (NoCopy(b"full"), (20, &[0], b"full")),
         (Part { id: 5, place: 6, bytes: b"p" }, (17, &[5, 6], b"p")),
         (StreamEnd { id: 5, length: 6, digest: 7 }, (19, &[5, 6, 7], &[])),
-        (OldPart { length: 5, place: 6, bytes: b"p" }, (4, &[5, 6], b"p")),
     ];
     for (message, golden) in table {
         check(&message, golden, Side::Callee);
@@ -117,11 +112,12 @@ fn a_malformed_message_is_refused() {
         (26, &[5], &[]),
         (23, &[5, 6], &[]),
         (1, &[], &[0; 7]),
-        (4, &[5], &[0; 7]),
+        (2, &[5], &[]),
+        (4, &[5, 6], b"p"),
         (6, &[5], &[0; 11]),
         (7, &[0], &[255]),
         (10, &[5], &[]),
-        (15, &[5, 6], &[0; 12]),
+        (15, &[5], &[]),
         (16, &[5, 6, 7], &[0]),
         (17, &[5], &[]),
         (18, &[5, 6], &[]),

@@ -45,8 +45,6 @@ pub(crate) struct Facts<'a> {
     pub(crate) is_current: bool,
     /// The current algorithm has failed at this replica.
     pub(crate) failure: Option<Cause>,
-    /// All members can read an entry that abandons an algorithm.
-    pub(crate) may_abandon: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -133,7 +131,7 @@ impl Choice {
             supports.any(|theirs| !theirs.includes(current)).then_some(OrderingId::Slots)
         };
         assert!(self.switch() != Some(current), "a switch names another ordering");
-        self.failure = facts.reported_failure().filter(|_| facts.is_whole && facts.may_abandon);
+        self.failure = facts.reported_failure().filter(|_| facts.is_whole);
 
         if self.is_stranded(facts) {
             Decision::Stranded
@@ -238,7 +236,6 @@ mod tests {
                 is_whole,
                 is_current: is_whole,
                 failure: None,
-                may_abandon: true,
             };
             assert_eq!(choice.review(&facts), decision, "{members:?}");
             assert_eq!(choice.switch().map(OrderingId::name), switch, "{members:?}");
@@ -248,14 +245,13 @@ mod tests {
     #[test]
     fn a_failure_counts_until_another_ordering_takes_over() {
         // The segment from which another member reports a failure, or `None` for an own failure.
-        for (reported, is_whole, may_abandon, counts) in [
-            (None, true, true, true),
-            (Some(41), true, true, true),
-            (Some(31), true, true, true),
-            (Some(11), true, true, false),
-            (Some(51), true, true, false),
-            (Some(41), false, true, false),
-            (Some(41), true, false, false),
+        for (reported, is_whole, counts) in [
+            (None, true, true),
+            (Some(41), true, true),
+            (Some(31), true, true),
+            (Some(11), true, false),
+            (Some(51), true, false),
+            (Some(41), false, false),
         ] {
             let mut chain = Chain::default();
             for (name, slot) in [("a", 10), ("slots", 20), ("a", 30), ("a", 40)] {
@@ -271,7 +267,6 @@ mod tests {
                 is_whole,
                 is_current: true,
                 failure: failure.filter(|_| reported.is_none()),
-                may_abandon,
             });
 
             chain.apply(Boundary::ChangeOfMembers, 50);

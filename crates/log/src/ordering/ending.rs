@@ -50,8 +50,6 @@ pub(crate) struct Ending {
 pub(crate) struct Situation<'a> {
     /// By process id. The own report is durable and current; the others may be old or missing.
     pub(crate) reports: &'a [Option<Report>],
-    /// Whether all members can read what an attempt stores.
-    pub(crate) may_begin: bool,
     pub(crate) now: u64,
     /// The length of a first attempt, in nanoseconds.
     pub(crate) timeout: u64,
@@ -227,9 +225,7 @@ impl Ending {
         let has_reason = if self.vote.is_frozen {
             situation.is_majority(situation.heard().count())
         } else {
-            own.is_some_and(|own| own.complaint.is_some())
-                && situation.may_begin
-                && self.may_freeze(situation)
+            own.is_some_and(|own| own.complaint.is_some()) && self.may_freeze(situation)
         };
         if has_reason {
             self.promise(self.vote.promised.next(self.me), situation.now);

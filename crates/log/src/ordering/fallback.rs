@@ -68,8 +68,6 @@ pub(crate) struct Facts {
     pub(crate) is_busy: bool,
     /// The number of its oldest batch that is not committed.
     pub(crate) request: Option<u64>,
-    /// The formats of a forced seal are final, so all members can read them.
-    pub(crate) may_begin: bool,
     /// That of the slowest member.
     pub(crate) timeout: u64,
     pub(crate) answer_delay: u64,
@@ -173,7 +171,7 @@ impl Fallback {
     /// Adds the own report to those of the members that answer, by process id, and votes. If that
     /// freezes this member, the caller stops the run. Then it [stores](Fallback::vote_to_store).
     pub(crate) fn step(&mut self, facts: &Facts, reports: &mut [Option<Report>]) -> Decision {
-        let Facts { now, applied, may_begin, .. } = *facts;
+        let Facts { now, applied, .. } = *facts;
         let participant = self.participant.as_mut().expect("a step is prepared");
         assert!(!participant.is_writing, "a member reports only its durable vote");
 
@@ -185,7 +183,7 @@ impl Fallback {
 
         let ending = &mut participant.ending;
         let timeout = MIN_ATTEMPT.max(ATTEMPT_TIMEOUTS * facts.timeout) + facts.answer_delay;
-        let seal = ending.step(&Situation { reports, may_begin, now, timeout }).map(|end| {
+        let seal = ending.step(&Situation { reports, now, timeout }).map(|end| {
             // Every member has reported that it is frozen with these slots, and has stayed so.
             if ending.vote().is_frozen && applied >= end.slot { Ok(end) } else { Err(Forgotten) }
         });
@@ -282,7 +280,6 @@ mod tests {
         misses_frames: false,
         is_busy: false,
         request: None,
-        may_begin: true,
         timeout: 1_000_000,
         answer_delay: 0,
     };
@@ -332,7 +329,6 @@ mod tests {
             (None, Facts { misses_frames: true, ..waiting }, STORED, Free),
             (None, Facts { is_busy: true, ..waiting }, STORED, Free),
             (panic, WELL, STORED, Sealed(Cause::Panic)),
-            (panic, Facts { may_begin: false, ..WELL }, STORED, Free),
             (panic, Facts { hears_all: false, ..WELL }, STORED, Free),
             (panic, Facts { has_state: false, ..WELL }, STORED, Free),
             (panic, Facts { can_replay: false, committed: None, ..WELL }, STORED, Free),

@@ -2,7 +2,7 @@
 //! advances.
 
 use super::Replica;
-use crate::cluster::wall_time::{LastingError, OFFSET_PROTOCOL, TOLERANCE, WallTime};
+use crate::cluster::wall_time::{LastingError, TOLERANCE, WallTime};
 use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
 
@@ -174,9 +174,9 @@ impl Clock {
             || self.is_guessing() && self.age < self.guessed_at + PATIENCE && differs()
     }
 
-    /// Compares the clocks. `is_readable`: all replicas can read an offset.
+    /// Compares the clocks.
     #[cold]
-    fn review_offset(&mut self, is_readable: bool) {
+    fn review_offset(&mut self) {
         let wall = self.wall_time().filter(|_| self.source != Source::None && self.log > 0);
         let error = wall.map_or(0, |wall| wall.shifted(self.offset).error_of(self.time));
         let confirmed = self.error.confirm(error, self.age);
@@ -189,7 +189,7 @@ impl Clock {
         // A small rest would only make absolute times odd.
         self.found_offset =
             found.map(|found| if found.unsigned_abs() > TOLERANCE / 2 { found } else { 0 });
-        self.has_correction = found.is_some() && is_readable && self.age >= self.corrects_at;
+        self.has_correction = found.is_some() && self.age >= self.corrects_at;
     }
 
     #[inline]
@@ -280,9 +280,7 @@ impl<S: InnerMachine> Replica<S> {
         if self.clock.is_wall_new {
             self.clock.is_wall_new = false;
             self.clock.review_guess();
-
-            let is_readable = self.membership.formats().finalized() >= Some(OFFSET_PROTOCOL);
-            self.clock.review_offset(is_readable);
+            self.clock.review_offset();
         }
     }
 

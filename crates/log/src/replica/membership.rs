@@ -6,11 +6,11 @@
 //! ```
 
 use crate::cluster::formats::FormatState;
-use crate::cluster::holders::{Claim, HOLDERS_PROTOCOL, Holders};
+use crate::cluster::holders::{Claim, Holders};
 use crate::cluster::members::{Member, Members};
 use crate::cluster::standing::{Standing, Ticket};
 use crate::cluster::witness::{Confirmation, Finding, Witness};
-use crate::cluster::{Charter, Credentials, Mismatch};
+use crate::cluster::{Charter, Credentials, MIN_PROTOCOL, Mismatch};
 use crate::injected_bug::{Bug, injected};
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
@@ -30,7 +30,7 @@ pub(crate) struct Membership {
     members: Members,
     /// The [lives](Member::life) of the last joiners that were removed. One that never learned that
     /// it was added must not ask again. Beside them are digests of the names of all removed
-    /// members, which earlier releases take for further lives.
+    /// members.
     removed: Vec<u64>,
     /// The members in the configuration, while the journals are read. These lack the first members.
     configured: Vec<Member>,
@@ -163,13 +163,15 @@ impl Membership {
         }
     }
 
-    /// Makes this replica the only member of another cluster, with the same formats.
+    /// Makes this replica the only member of another cluster. Its first snapshot has the formats of
+    /// this release, so they are final.
     pub(super) fn begin_history(&mut self, own: Member, epoch: u64) {
         self.members = Members { epoch, list: vec![own] };
         self.voters.clear();
         self.holders = Holders::default();
         self.witness = Witness::default();
         self.standing = Standing { formats: self.formats(), ..Standing::default() };
+        self.standing.formats.finalize(MIN_PROTOCOL);
     }
 
     /// A slot has decided these members.
@@ -228,12 +230,6 @@ impl Membership {
 
 /// The directories of the members.
 impl Membership {
-    /// Whether a new directory gets its vote through a claim. Until the formats are final, it
-    /// only waits until it is beyond the votes of the old one.
-    pub(crate) fn records_holders(&self) -> bool {
-        self.formats().finalized() >= Some(HOLDERS_PROTOCOL) && !injected(Bug::HolderUnrecorded)
-    }
-
     /// `None` unless their process ids are those of the epoch in which this replica takes part.
     #[inline]
     pub(crate) fn current_holders(&self) -> Option<&Holders> {
@@ -265,7 +261,8 @@ impl Membership {
         votes: bool,
     ) -> Finding {
         let finding = self.witness.hear(member, new, votes);
-        if self.records_holders() && self.witness.outdates(&self.standing.witness) {
+        // An earlier release may refuse a journal with a witness.
+        if self.formats().allows_writes() && self.witness.outdates(&self.standing.witness) {
             self.standing.witness = self.witness.clone().into();
         }
         finding
@@ -291,8 +288,7 @@ impl Membership {
 
     /// Proposes the first of these claims that would have an effect, and no longer any other.
     pub(crate) fn propose_claim(&mut self, mut claims: impl Iterator<Item = Claim>) {
-        let claim = claims.find(|claim| self.holders.accepts(claim, self.members.epoch));
-        self.proposed_claim = claim.filter(|_| self.records_holders());
+        self.proposed_claim = claims.find(|claim| self.holders.accepts(claim, self.members.epoch));
     }
 
     #[inline]

@@ -14,7 +14,6 @@ use super::log::Log;
 use super::{Replica, WINDOW};
 use crate::batch::Batch;
 use crate::cluster::Fork;
-use crate::cluster::formats::ENDING_PROTOCOL;
 use crate::cluster::members::Member;
 use crate::cluster::standing::Standing;
 use crate::injected_bug::{Bug, injected};
@@ -159,7 +158,7 @@ impl Recovery {
 
 impl<S: InnerMachine> Replica<S> {
     /// A replica without a disk that may have had an earlier incarnation: it only listens until
-    /// [`take_part_beyond`](Replica::take_part_beyond) says how far the others are.
+    /// it knows its place.
     pub fn restarted(me: Pid, n: usize, incarnation: u64, machine: S) -> Replica<S> {
         let mut replica = Replica::new(me, n, incarnation, machine);
         replica.recovery.participation = Participation::Unknown;
@@ -240,12 +239,6 @@ impl<S: InnerMachine> Replica<S> {
         self.choice = Default::default();
         self.offers = Default::default();
         self.void_slots = 0..0;
-        // A backup has no standing. If its head needs final formats, a hold would promise too much.
-        if !self.chain.abandoned().is_empty() {
-            let mut formats = self.membership.formats();
-            formats.finalize(ENDING_PROTOCOL);
-            self.membership.set_formats(formats);
-        }
         self.integrity.history = None;
         self.apply_charter(fork.charter.clone());
         self.begin_life();
@@ -264,22 +257,14 @@ impl<S: InnerMachine> Replica<S> {
         self.follow_holder();
     }
 
-    /// Enough other replicas remember all their votes, and the furthest of them has applied so many
-    /// slots.
-    ///
-    /// Enough are as many as meet every majority that this replica belongs to: half of all, rounded
-    /// up. One of them has voted in the last slot that was decided, so it had applied all but a
-    /// window before; and the last incarnation of this replica took part in no slot beyond the
-    /// window after.
-    pub fn take_part_beyond(&mut self, applied: u64) {
-        // An algorithm has no window, so only a seal admits this replica to its segments.
-        if self.has_algorithm() {
-            return;
+    /// The injected bug `HolderUnrecorded`: it only waits until it is beyond the votes of its last
+    /// incarnation, so the old directory can return.
+    pub(crate) fn vote_unclaimed(&mut self, applied: u64) {
+        if !self.has_algorithm() {
+            let first = applied.max(self.segment().first) + 2 * WINDOW;
+            self.recovery.participation = Participation::From(first);
+            self.follow_holder();
         }
-        let applied = applied.max(self.segment().first);
-        self.recovery.participation =
-            Participation::From(applied + if injected(Bug::PlaceGuessed) { 0 } else { 2 * WINDOW });
-        self.follow_holder();
     }
 
     /// An earlier replica of this name may have voted anywhere, so the others have to be asked
@@ -377,22 +362,14 @@ impl<S: InnerMachine> Replica<S> {
 mod tests {
     use super::*;
     use crate::machine::Plain;
-    use crate::ordering::chain::Boundary;
-    use crate::ordering::segment::{Cause, OrderingId};
     use crate::platform::environment::Environment;
 
     #[test]
-    fn a_new_history_cannot_hold_formats_that_its_state_has_left() {
+    fn a_new_history_has_final_formats() {
         let address = ([127, 0, 0, 1], 1).into();
         let fork = Fork::draw(&*Environment::os().system, 1, 0, None).expect("slots are left");
-        for has_abandoned in [false, true] {
-            let mut replica = Replica::new(Pid::new(0), 1, 7, Plain::default());
-            if has_abandoned {
-                replica.chain.apply(Boundary::Seal(OrderingId::named("raft")), 0);
-                replica.chain.apply(Boundary::ForcedSeal(Cause::Stall), 1);
-            }
-            replica.begin_history(Member { peer: address, door: address, life: 0 }, &fork, 0);
-            assert_eq!(replica.membership.formats().excludes(ENDING_PROTOCOL - 1), has_abandoned);
-        }
+        let mut replica = Replica::new(Pid::new(0), 1, 7, Plain::default());
+        replica.begin_history(Member { peer: address, door: address, life: 0 }, &fork, 0);
+        assert!(replica.membership.formats().allows_writes());
     }
 }

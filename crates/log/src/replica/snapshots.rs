@@ -3,8 +3,7 @@
 //!
 //! `applied slots │ time │ terms │ sessions │ members │ the state of the machine`
 //!
-//! The members are text. Once the cluster has a charter, four lines come before them, which earlier
-//! releases refuse:
+//! The members are text. Once the cluster has a charter, four lines come before them:
 //!
 //! ```text
 //!   head 2

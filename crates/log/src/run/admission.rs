@@ -12,11 +12,11 @@
 use super::Start;
 use crate::activity::Watchdog;
 use crate::admin::Admin;
-use crate::cluster::Mismatch;
 use crate::cluster::directory::Directory;
 use crate::cluster::standing::Ticket;
+use crate::cluster::{MIN_PROTOCOL, Mismatch};
 use crate::config::settings::Settings;
-use crate::disk::Purpose;
+use crate::disk::{Purpose, has_unfinalized_log};
 use crate::error::ReplicaError;
 use crate::machine::InnerMachine;
 use crate::machine::Milestone;
@@ -48,9 +48,7 @@ pub(crate) struct Admission {
 
 impl Contact {
     fn mismatch<S: InnerMachine>(&self, replica: &Replica<S>) -> Option<Mismatch> {
-        let mismatch = replica.credentials().admit(&self.heartbeat.credentials).err();
-        // The contact may be the last replica of a rolling upgrade.
-        mismatch.filter(|mismatch| *mismatch != Mismatch::EarlierRelease)
+        replica.credentials().admit(&self.heartbeat.credentials).err()
     }
 }
 
@@ -148,6 +146,12 @@ impl Admission {
         config: &Settings,
         machine: S,
     ) -> Result<(Disk, Replica<S>), ReplicaError> {
+        if let Some(release) = config.hold.filter(|release| !release.can_be_held())
+            && has_unfinalized_log(&self.env, directory, &self.own.owner())
+        {
+            return Err(ReplicaError::ImpossibleHold(release).at(directory));
+        }
+
         let mut replica = Replica::new(Pid::new(0), 1, self.env.system.random(), machine);
         self.watch(config, &mut replica);
         replica.membership.set_configured(self.configured_members());
@@ -204,7 +208,7 @@ impl Admission {
         if disk.is_some() && replica.votes_from() == Some(0) && replica.lacks_founding() {
             replica.note_milestone(Milestone::Founded);
         }
-        if let Some(release) = config.hold {
+        if let Some(release) = config.hold.filter(|release| release.can_be_held()) {
             let mut formats = replica.membership.formats();
             formats.hold_at(release.protocol());
             replica.membership.set_formats(formats);
@@ -271,9 +275,7 @@ impl Admission {
                 config.events.emit(&Event::warn("contact_ignored").with("why", mismatch));
                 return Ok(members);
             }
-            if let Some(charter) = contact.heartbeat.credentials.charter() {
-                replica.adopt_charter(charter.clone());
-            }
+            self.follow_contact(&contact.heartbeat, replica)?;
         }
 
         match self.start {
@@ -284,6 +286,27 @@ impl Admission {
             Start::Join(_) => self.members_of_joiner(replica),
             Start::Learner(_) => self.reported_members(0).cloned(),
         }
+    }
+
+    /// Takes the identity and the final formats of a contact in the same cluster.
+    fn follow_contact<S: InnerMachine>(
+        &self,
+        contact: &Heartbeat,
+        replica: &mut Replica<S>,
+    ) -> Result<(), ReplicaError> {
+        let mut formats = replica.membership.formats();
+        if let Some(why) = contact.outdated().filter(|_| !formats.allows_writes()) {
+            return Err(self.contact_error(io::ErrorKind::Other, format!("this replica {why}")));
+        }
+
+        if let Some(charter) = contact.credentials.charter() {
+            replica.adopt_charter(charter.clone());
+            if contact.formats.state.allows_writes() {
+                formats.finalize(MIN_PROTOCOL);
+                replica.membership.set_formats(formats);
+            }
+        }
+        Ok(())
     }
 
     /// Whether a directory starts although its contact is of another cluster. It does unless that

@@ -22,15 +22,11 @@
 mod tests;
 
 use super::transfer::{SILENT, StateReceiver};
-use crate::snapshot::{Incoming, SnapshotId};
-use heardof_net::ClientId;
 use std::ops::Range;
 
 /// How long a replica that is behind waits for an answer before it asks the next one, in
 /// nanoseconds.
 const ASK_AGAIN: u64 = 100_000_000;
-/// How often a replica that waits for a snapshot asks whether it is written, in nanoseconds.
-const WRITTEN: u64 = 10_000_000;
 /// So long after its start a replica does without an answer to the question whether it is behind.
 const CAUGHT_UP: u64 = 300_000_000;
 /// So long after the start of a replica it does not write its state on its disk: it may be about to
@@ -55,7 +51,6 @@ pub(super) struct Time {
 #[derive(Clone, Copy)]
 pub(super) enum Offer<'a> {
     Stream { slot: u64, id: u64, head: u64 },
-    Snapshot { slot: u64, id: Option<SnapshotId> },
     NoCopy(&'a [u8]),
 }
 
@@ -63,7 +58,7 @@ pub(super) enum Offer<'a> {
 #[derive(PartialEq, Eq, Debug)]
 pub(super) enum Response {
     Decline,
-    /// The state is still being written, or an interrupted transfer goes on.
+    /// An interrupted transfer goes on.
     Continue,
     /// The caller [begins](CatchUp::receive) a transfer, or [gives up](CatchUp::give_up) without a
     /// copy.
@@ -99,12 +94,10 @@ pub(super) enum Step {
 
 /// How far the state of another replica has come.
 pub(super) enum Transfer {
-    /// The state is being written.
+    /// The source has yet to offer it.
     Awaited,
     /// A transfer has failed, and the next source is asked at this time.
     Paused(u64),
-    /// Some parts of a snapshot.
-    Parts(Incoming),
     /// Some parts of a stream, which are read already.
     Stream(StateReceiver),
 }
@@ -128,7 +121,6 @@ pub(super) struct CatchUp {
     failures: u32,
     failed_at: u64,
     donor: Option<Donor>,
-    old: OldParts,
 }
 
 /// The order in which replica `me` of `n` tries the others.
@@ -158,13 +150,6 @@ struct Donor {
     awaited_since: Option<u64>,
 }
 
-/// Parts of a snapshot that the earliest release has sent in a row, over one connection.
-#[derive(Default)]
-struct OldParts {
-    from: ClientId,
-    bytes: Vec<u8>,
-}
-
 /// Asking for the log.
 impl CatchUp {
     /// The next replica is asked at once: there may be a log already.
@@ -182,7 +167,6 @@ impl CatchUp {
             failures: 0,
             failed_at: 0,
             donor: None,
-            old: OldParts::default(),
         }
     }
 
@@ -311,7 +295,7 @@ impl CatchUp {
     ) -> Response {
         let is_busy =
             self.fetch.as_ref().is_some_and(|fetch| fetch.source != source || fetch.is_paused());
-        let is_old = matches!(offer, Offer::Stream { slot, .. } | Offer::Snapshot { slot, .. } if slot <= applied);
+        let is_old = matches!(offer, Offer::Stream { slot, .. } if slot <= applied);
         let has_all = matches!(&self.fetch, Some(Fetch { transfer: Transfer::Stream(it), .. }) if it.has_all());
         if is_busy || is_old || has_all {
             return Response::Decline;
@@ -332,18 +316,14 @@ impl CatchUp {
         fetch.silent_at = time.after(SILENT);
 
         match (offer, &mut fetch.transfer) {
-            (Offer::Snapshot { id: None, .. }, _) => fetch.ask_at = Some(time.now + WRITTEN),
-            (Offer::Snapshot { id, .. }, Transfer::Parts(parts)) if id == Some(parts.id()) => {
-                parts.ask_again()
-            }
             (Offer::Stream { slot, id, .. }, Transfer::Stream(receiver))
                 if (receiver.slot, receiver.id) == (slot, id) =>
             {
-                receiver.ask_again()
+                receiver.ask_again();
+                Response::Continue
             }
-            _ => return Response::Begin,
+            _ => Response::Begin,
         }
-        Response::Continue
     }
 
     pub(super) fn receive(&mut self, transfer: Transfer) {
@@ -392,7 +372,7 @@ impl CatchUp {
                     fetch.silent_at = time.after(SILENT);
                 }
             }
-            Transfer::Awaited | Transfer::Parts(_) => {}
+            Transfer::Awaited => {}
         }
         fetch.request(self.ring, time)
     }
@@ -413,38 +393,16 @@ impl CatchUp {
     pub(super) fn next_range(&mut self) -> Option<(u64, Range<u64>)> {
         match &mut self.fetch.as_mut()?.transfer {
             Transfer::Awaited | Transfer::Paused(_) => None,
-            Transfer::Parts(parts) => Some((parts.id().digest, parts.wants()?)),
             Transfer::Stream(receiver) => Some((receiver.id, receiver.wants()?)),
         }
     }
 
-    /// Returns the snapshot that this part completes. A stream ends in a [step](CatchUp::step).
-    pub(super) fn put_part(
-        &mut self,
-        id: u64,
-        place: u64,
-        bytes: &[u8],
-        time: Time,
-    ) -> Option<Incoming> {
-        let mut fetch = self.fetch.take()?;
-        let is_next = match &mut fetch.transfer {
-            Transfer::Awaited | Transfer::Paused(_) => false,
-            Transfer::Parts(parts) => parts.put(id, place, bytes),
-            Transfer::Stream(receiver) => receiver.put(id, place, bytes),
-        };
-        if is_next {
-            fetch.silent_at = time.after(SILENT);
-        }
-
-        match fetch.transfer {
-            Transfer::Parts(parts) if parts.is_complete() => {
-                self.ask(fetch.source, time);
-                Some(parts)
-            }
-            _ => {
-                self.fetch = Some(fetch);
-                None
-            }
+    /// Takes a part of a stream, which ends in a [step](CatchUp::step).
+    pub(super) fn put_part(&mut self, id: u64, place: u64, bytes: &[u8], time: Time) {
+        if let Some(Fetch { transfer: Transfer::Stream(receiver), silent_at, .. }) = &mut self.fetch
+            && receiver.put(id, place, bytes)
+        {
+            *silent_at = time.after(SILENT);
         }
     }
 
@@ -452,32 +410,6 @@ impl CatchUp {
         if let Some(Fetch { transfer: Transfer::Stream(receiver), .. }) = &mut self.fetch {
             receiver.ends(id, length, digest);
         }
-    }
-
-    /// The earliest release begins a snapshot. It replaces none that is still arriving elsewhere.
-    pub(super) fn begin_old_parts(&mut self, from: ClientId, is_open: impl Fn(ClientId) -> bool) {
-        if self.old.from == from || !is_open(self.old.from) {
-            self.old = OldParts { from, bytes: vec![] };
-        }
-    }
-
-    /// Returns that snapshot once it has this length.
-    pub(super) fn put_old_part(
-        &mut self,
-        from: ClientId,
-        length: u64,
-        place: u64,
-        bytes: &[u8],
-        now: u64,
-    ) -> Option<Vec<u8>> {
-        if (self.old.from, self.old.bytes.len() as u64) != (from, place) {
-            return None;
-        }
-
-        self.old.bytes.extend_from_slice(bytes);
-        // The rest is on its way.
-        self.ask_at = now + SILENT;
-        (self.old.bytes.len() as u64 == length).then(|| std::mem::take(&mut self.old).bytes)
     }
 
     /// The link to a replica has ended: the parts that were asked for there do not come.
@@ -507,7 +439,6 @@ impl Fetch {
     fn slot(&self) -> Option<u64> {
         match &self.transfer {
             Transfer::Awaited | Transfer::Paused(_) => None,
-            Transfer::Parts(parts) => Some(parts.id().slot),
             Transfer::Stream(receiver) => Some(receiver.slot),
         }
     }

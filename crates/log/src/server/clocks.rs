@@ -39,7 +39,7 @@ impl Clocks {
     pub(super) fn take_events(&mut self) -> impl Iterator<Item = Event> + use<> {
         let offset = take_change(&mut self.reported.log, self.errors.log).map(|ahead| {
             let why = "the wall clocks of a majority have been set; leases keep their duration, and \
-                       absolute times follow those clocks once the formats are final";
+                       absolute times follow those clocks";
             event(Event::warn("clock_offset"), ahead, why)
         });
         let own = take_change(&mut self.reported.own, self.errors.own).map(|ahead| {

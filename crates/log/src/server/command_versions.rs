@@ -47,7 +47,7 @@ impl CommandVersions {
         let Some(heard) = member.and_then(|who| self.members.get_mut(&who)) else { return };
 
         // Another epoch may have members that this replica does not know.
-        let is_current = beat.epoch.is_none_or(|epoch| epoch.number == self.epoch);
+        let is_current = beat.epoch.number == self.epoch;
         let understood = beat.versions.map_or(version, |report| report.understood);
         *heard = is_current.then_some(Heard { at: now, understood });
 
@@ -85,7 +85,8 @@ mod tests {
 
     fn beat(role: &str, version: u16, more: &str) -> Heartbeat {
         let text = format!(
-            "heartbeat 1\nfrom 127.0.0.1:1 0 {version}\nreplica 127.0.0.1:1 {role} 0\n{more}\n"
+            "heartbeat 1\nfrom 127.0.0.1:1 0 {version}\nreplica 127.0.0.1:1 {role} 0\n\
+             protocol 8 5 2\n{more}\n"
         );
         Heartbeat::parse(&text).expect("a heartbeat")
     }
@@ -97,8 +98,8 @@ mod tests {
         for (member, beat, age, expected) in [
             (Some(1), beat("leader", 2, ""), SILENT - 1, (2, true)),
             (Some(1), beat("leader", 2, ""), SILENT, (3, false)),
-            (Some(1), beat("leader", 4, "protocol 7 5 2"), 0, (3, true)),
-            (Some(1), beat("leader", 3, "protocol 7 6 3"), 0, (3, false)),
+            (Some(1), beat("leader", 4, "protocol 8 5 2"), 0, (3, true)),
+            (Some(1), beat("leader", 3, "protocol 8 6 3"), 0, (3, false)),
             (Some(1), beat("leader", 3, "versions 1 2"), 0, (2, true)),
             (None, beat("learner", 2, ""), SILENT - 1, (2, false)),
             (None, beat("learner", 2, ""), SILENT, (3, false)),

@@ -7,7 +7,6 @@ use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::machine::InnerMachine;
 use crate::message::{self, Asker, Envelope, MAX_MESSAGE_BYTES, Message, Side};
-use crate::progress::Heartbeat;
 use heardof_core::Pid;
 use heardof_core::value::decode_all;
 use heardof_net::ClientId;
@@ -83,8 +82,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             // It brings its own credentials.
             _ if envelope.is_heartbeat() => Admission::Handle,
             None if envelope.may_be_anonymous() => Admission::Handle,
-            None if !self.admits(None) => Admission::Close,
-            Some(_) if !self.admits(credentials) => Admission::Ignore,
+            None => Admission::Close,
+            Some(credentials) if !self.admits(credentials) => Admission::Ignore,
             _ if sender == Side::Callee && envelope.has_history() && !is_compared() => {
                 Admission::Ignore
             }
@@ -104,7 +103,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         match (message, callee) {
             (Message::Secret(_), _) => {}
             (Message::Heartbeat(beat), Some(who)) => self.heard_heartbeat(who, *beat),
-            (Message::Heartbeat(beat), None) => self.answer_heartbeat(from, *beat)?,
+            (Message::Heartbeat(beat), None) => self.answer_heartbeat(from, &beat)?,
 
             (
                 Message::Forward { .. }
@@ -166,16 +165,12 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             (Message::OfferStream { slot, id, head }, Some(who)) => {
                 self.heard_offer(who, Offer::Stream { slot, id, head })
             }
-            (Message::OfferSnapshot { slot, id }, Some(who)) => {
-                self.heard_offer(who, Offer::Snapshot { slot, id })
-            }
             (Message::NoCopy(why), Some(who)) => self.heard_offer(who, Offer::NoCopy(why)),
-            (Message::Part { id, place, bytes }, _) => self.heard_part(id, place, bytes),
+            (Message::Part { id, place, bytes }, _) => {
+                self.catch_up.put_part(id, place, bytes, self.time())
+            }
             (Message::StreamEnd { id, length, digest }, _) => {
                 self.catch_up.end_stream(id, length, digest)
-            }
-            (Message::OldPart { length, place, bytes }, _) => {
-                self.heard_old_part(from, length, place, bytes)
             }
 
             // Programs.
@@ -192,20 +187,19 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 self.connections.send(from, &Message::Text(&reply));
             }
             (Message::AskVersion, _) => self.connections.send(from, &Message::Version),
-            (Message::Version, _) => self.versions.note_newer(callee),
+            (Message::Version, _) => {}
             (Message::Operation(action), _) => self.operations.request(from, action, self.now)?,
-            (Message::Text(reply), Some(who)) if self.table.is_reporting(who) => {
-                self.heard_reply(reply)
+            // Release 0.1.0 answers a heartbeat with other text.
+            (Message::Text(_), Some(who)) if self.peers.list[who].credentials.is_none() => {
+                self.refuse_release_of(who)
             }
-            // A release without heartbeats has answered one.
-            (Message::Text(_), Some(who)) => self.heard_heartbeat(who, Heartbeat::default()),
+            (Message::Text(reply), Some(_)) => self.heard_reply(reply),
 
             // Late answers on a link that this replica has given up.
             (
                 Message::Reach { .. }
                 | Message::PollReport { .. }
                 | Message::OfferStream { .. }
-                | Message::OfferSnapshot { .. }
                 | Message::NoCopy(_)
                 | Message::Reply(_)
                 | Message::Members(_)

@@ -11,8 +11,6 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::message::{Asker, Message};
 use crate::platform::network::Network;
-use crate::snapshot::Incoming;
-use heardof_net::ClientId;
 
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn time(&self) -> Time {
@@ -116,42 +114,19 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             Response::Begin => self.replica.hold(true),
         }
 
-        let event = Event::info("takes_snapshot");
-        let event = match offer {
+        match offer {
             Offer::Stream { slot, id, head } => {
                 let reader = self.replica.machine().snapshot_reader();
                 let receiver = StateReceiver::new(&self.env, slot, id, head, reader);
                 self.catch_up.receive(Transfer::Stream(receiver));
-                event.with("slot", slot)
-            }
-            Offer::Snapshot { slot, id } => {
-                let id = id.expect("the transfer of a snapshot begins when that is written");
-                self.catch_up.receive(Transfer::Parts(Incoming::new(id)));
-                event.with("slot", slot).with("bytes", id.length)
+
+                let event = Event::info("takes_snapshot").with("slot", slot);
+                self.events.emit(&event.with("from", self.name(source)));
             }
             Offer::NoCopy(why) => {
                 let why = String::from_utf8_lossy(why);
-                return self
-                    .give_up_fetch(source, &format!("the source cannot copy its state: {why}"));
+                self.give_up_fetch(source, &format!("the source cannot copy its state: {why}"));
             }
-        };
-        self.events.emit(&event.with("from", self.name(source)));
-    }
-
-    pub(super) fn heard_part(&mut self, id: u64, place: u64, bytes: &[u8]) {
-        let Some(parts) = self.catch_up.put_part(id, place, bytes, self.time()) else { return };
-        match parts.into_whole() {
-            Some(snapshot) => self.install_snapshot(&snapshot),
-            None => self.events.emit(&wrong_digest()),
-        }
-    }
-
-    pub(super) fn heard_old_part(&mut self, from: ClientId, length: u64, place: u64, bytes: &[u8]) {
-        if place == 0 {
-            self.catch_up.begin_old_parts(from, |other| self.connections.all.contains_key(&other));
-        }
-        if let Some(snapshot) = self.catch_up.put_old_part(from, length, place, bytes, self.now) {
-            self.install_snapshot(&snapshot);
         }
     }
 
@@ -167,9 +142,13 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             }
             Step::Install { source, receiver } => {
                 let is_ahead = receiver.slot > self.replica.applied();
+                let bytes = receiver.received_bytes();
                 let Some(Received { head, reader, is_readable, .. }) = receiver.into_state() else {
-                    return self.events.emit(&wrong_digest());
+                    let why = "its digest differs from the offered one";
+                    return self.events.emit(&Event::warn("snapshot").with("why", why));
                 };
+
+                self.events.emit(&Event::info("restores").with("bytes", bytes));
                 if is_ahead {
                     let unanswered = self.replica.adopt(&head, reader, is_readable);
                     self.finish_install(unanswered);
@@ -205,12 +184,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         self.env.free(Some(self.catch_up.give_up(self.replica.applied(), self.now)));
     }
 
-    fn install_snapshot(&mut self, snapshot: &[u8]) {
-        self.events.emit(&Event::info("restores").with("bytes", snapshot.len()));
-        let unanswered = self.replica.restore(snapshot);
-        self.finish_install(unanswered);
-    }
-
     /// This replica has the state of another one. The clients of these sessions have commands in it
     /// whose answers are lost.
     fn finish_install(&mut self, unanswered: Option<Vec<u32>>) {
@@ -227,8 +200,4 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         // Its log can be compared with those of the others again.
         self.heartbeats.hurry();
     }
-}
-
-fn wrong_digest() -> Event {
-    Event::warn("snapshot").with("why", "its digest differs from the offered one")
 }

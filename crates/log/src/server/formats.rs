@@ -1,23 +1,24 @@
 //! Spreads holds and finalisations of the [formats](crate::cluster::formats) through the heartbeats.
 //!
-//! For example, one member is started with a hold. The others store it with its first heartbeat,
-//! which is also the first that reports its new protocol. So none of them can finalise in between.
+//! For example, two of three members start with directories of 0.1.5. Each hears the other one, and
+//! finalises. The third does so with their first heartbeat.
 
+use super::catch_up::SETTLED;
 use super::{Protocol, Server};
-use crate::cluster::formats::{FormatReport, FormatState, Formats, Release};
-use crate::cluster::{Credentials, PROTOCOL};
+use crate::cluster::formats::{FormatReport, FormatState, Formats, Outdated, Release};
+use crate::cluster::{MIN_PROTOCOL, PROTOCOL};
 use crate::error::ReplicaError;
 use crate::events::Event;
-use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::operation::{Answer, OperationError, Outcome};
-use crate::progress::{Heartbeat, Role};
+use crate::progress::Heartbeat;
+use heardof_node::lineage::is_majority;
 
 /// How long a finalisation waits for a member that does not answer, in nanoseconds.
 const SILENCE_TIMEOUT: u64 = 2_000_000_000;
 
 pub(super) struct Negotiation {
-    /// What each member has last answered, if its release reports that.
+    /// What each member has last answered.
     reports: Vec<Option<FormatReport>>,
     /// Another replica has confirmed that no finalisation has made a hold void.
     is_informed: bool,
@@ -68,34 +69,47 @@ struct Weakest {
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn format_report(&self) -> FormatReport {
         FormatReport {
-            state: self.replica.membership.formats(),
+            state: self.replica.membership.formats().shared(),
             learners: self.table.learner_protocol(),
         }
     }
 
-    /// Takes the credentials from a member that cannot read the final formats, so that it is
-    /// refused. A learner has no vote, and stops by itself at the first entry that it cannot read.
-    pub(super) fn screen_release(&self, mut beat: Heartbeat) -> Heartbeat {
-        let is_member = beat.sender().is_some_and(|(_, sender)| sender.role != Role::Learner);
-        if is_member
-            && self.replica.membership.formats().excludes(beat.protocol())
-            && self.replica.credentials().admit(&beat.credentials).is_ok()
-        {
-            beat.credentials = Credentials::EarlierRelease;
+    /// Whether this replica may add anything to the log.
+    #[inline]
+    pub(super) fn may_write(&self) -> bool {
+        self.replica.membership.formats().allows_writes()
+    }
+
+    /// Whether a replica with this protocol cannot read what this one may write.
+    pub(super) fn excludes(&self, protocol: u32) -> bool {
+        protocol < MIN_PROTOCOL || self.replica.membership.formats().excludes(protocol)
+    }
+
+    /// A member has answered with a protocol that is [excluded](Server::excludes). It counts as
+    /// silent. A replica whose own formats are not final is the one that has come too early.
+    #[cold]
+    pub(super) fn refuse_release_of(&mut self, who: usize) {
+        self.table.note_disconnect(who, self.now);
+        self.peers.list[who].redial.note_stranger();
+        self.peers.list[who].is_outdated = true;
+
+        if self.may_write() {
+            self.report_outdated(self.members.list[who].peer, &self.name(who));
+        } else {
+            self.replica.fail(ReplicaError::Outdated(self.name(who), Outdated::Release));
         }
-        beat
     }
 
     /// Adopts what an admitted replica knows. `answerer` is the member that this one has called.
     pub(super) fn hear_formats(&mut self, beat: &Heartbeat, answerer: Option<usize>) {
         if let Some(who) = answerer {
-            self.formats.reports[who] = beat.formats;
+            self.formats.reports[who] = Some(beat.formats);
             self.formats.is_informed = true;
         }
-        let Some(FormatReport { state: theirs, .. }) = beat.formats else { return };
 
+        let theirs = beat.formats.state;
         let mut own = self.replica.membership.formats();
-        if let Some(hold) = theirs.hold().filter(|_| !injected(Bug::HoldNotShared)) {
+        if let Some(hold) = theirs.shared().hold() {
             own.hold_at(hold);
         }
         // An admitted replica without the identity may still belong to another cluster.
@@ -106,6 +120,14 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             None => {}
         }
         self.change_formats(own);
+
+        // A member without a vote has the hold from its settings, which its cluster may have ended.
+        if let Some((who, why)) = answerer.zip(beat.outdated())
+            && !self.may_write()
+            && !beat.is_voteless
+        {
+            self.replica.fail(ReplicaError::Outdated(self.name(who), why));
+        }
     }
 
     fn change_formats(&mut self, formats: FormatState) {
@@ -118,11 +140,34 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Finalises what no hold keeps back. Returns the formats for the health.
     pub(super) fn negotiate_formats(&mut self) -> Formats {
         let mut own = self.replica.membership.formats();
-        if let Some(limit) = own.next_automatic() {
+        if !own.allows_writes() {
+            if self.has_upgraded_majority() {
+                own.finalize(MIN_PROTOCOL);
+            }
+        } else if let Some(limit) = own.next_automatic() {
             own.finalize(limit.min(self.weakest().protocol));
-            self.change_formats(own);
         }
+
+        self.change_formats(own);
         self.formats.announce(own, |event| self.events.emit(&event))
+    }
+
+    /// Whether a majority answers without an outdated hold. Members of an earlier release are then
+    /// too few to go on without it, so a finalisation ends no cluster that works.
+    fn has_upgraded_majority(&self) -> bool {
+        // An answer that is on its way may come from an outdated member.
+        let is_awaiting = self.table.awaits_first_report() && self.now < SETTLED;
+        if is_awaiting || self.is_unaffiliated() || self.replica.has_failed() {
+            return false;
+        }
+
+        let is_upgraded = |who: &usize| {
+            let report =
+                self.formats.reports[*who].filter(|_| self.table.is_answering(*who, self.now));
+            *who == self.me.index() || report.is_some_and(|it| !it.state.has_outdated_hold())
+        };
+        let n = self.replica.place().1;
+        is_majority((0..n).filter(is_upgraded).count(), n)
     }
 
     /// A member counts only while it answers: a silent one may be returning to an earlier release.
@@ -163,8 +208,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         }
 
         let Weakest { protocol, member } = self.weakest();
-        if protocol < PROTOCOL {
-            let is_certain = protocol > 0 || self.now > started_at + SILENCE_TIMEOUT;
+        if protocol < PROTOCOL || !own.allows_writes() {
+            let is_certain =
+                (1..PROTOCOL).contains(&protocol) || self.now > started_at + SILENCE_TIMEOUT;
             let name = member.map_or("a learner".into(), |who| self.name(who));
             return is_certain.then_some(Err(OperationError::NotUpgraded(name)));
         }

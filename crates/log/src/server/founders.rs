@@ -22,16 +22,15 @@ pub(super) enum Finding {
 }
 
 impl Founders {
-    /// A member has answered a heartbeat. Earlier releases send no report, and the earliest one no
-    /// applied slots.
+    /// A member has answered a heartbeat. A bare state machine sends no report.
     pub(super) fn hear(
         &mut self,
         who: usize,
         own: FoundingReport,
         theirs: Option<FoundingReport>,
-        applied: Option<u64>,
+        applied: u64,
     ) -> Option<Finding> {
-        let has_slots = applied != Some(0);
+        let has_slots = applied > 0;
         self.has_log_begun |= has_slots;
         self.reports.extend(theirs.map(|theirs| (who, theirs)));
 
@@ -87,7 +86,7 @@ mod tests {
         ] {
             let own = report(own).expect("it is a report");
             let mut founders = Founders::default();
-            let mut hear = || founders.hear(1, own, report(theirs), Some(applied));
+            let mut hear = || founders.hear(1, own, report(theirs), applied);
 
             assert_eq!([hear(), hear()], [finding, finding.filter(|it| *it == Same)], "{case:?}");
             assert_eq!(founders.other_than(own).is_some(), differs, "{case:?}");

@@ -5,7 +5,7 @@ use super::catch_up::SETTLED;
 use super::identity::Verdict;
 use super::readiness::{Reach, Stage};
 use super::{Protocol, Server, warm_up};
-use crate::cluster::formats::ENDING_PROTOCOL;
+use crate::cluster::PROTOCOL;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::machine::InnerMachine;
@@ -37,6 +37,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let all = 0..self.members.list.len();
         self.timing.note_heartbeats(all.filter(|who| self.table.is_answering(*who, self.now)));
 
+        let formats = self.negotiate_formats();
         self.review_acceptance();
         self.clocks.take_events().for_each(|event| self.events.emit(&event));
 
@@ -76,11 +77,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
         let cluster = self.replica.charter().map(|charter| charter.id);
-        let formats = self.negotiate_formats();
         self.review_claims();
-        let of_members = self.peers.others().map(|who| self.table.protocol_of(who));
-        let reported = of_members.fold(self.table.learner_protocol(), u32::min);
-        let protocol = self.replica.membership.formats().writable(reported);
         let is_caught_up =
             is_serving && self.table.furthest(self.now) <= Some(executed(&self.replica));
         if is_caught_up {
@@ -94,7 +91,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             verified,
             differing,
             cluster,
-            protocol,
+            protocol: PROTOCOL,
             formats,
             versions: self.survey_versions(),
             is_caught_up,
@@ -154,7 +151,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     }
 
     fn choose_ordering(&mut self) -> Decision {
-        let Server { replica, table, fallback, health, now, .. } = self;
+        let Server { replica, table, fallback, now, .. } = self;
         let facts = choice::Facts {
             chain: &replica.chain,
             others: &table.orderings(*now),
@@ -165,7 +162,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 && *now > SETTLED
                 && table.furthest(*now) <= Some(replica.applied()),
             failure: fallback.failure_of(&replica.segment().ordering),
-            may_abandon: health.protocol >= ENDING_PROTOCOL,
         };
 
         let decision = replica.choice.review(&facts);
@@ -209,7 +205,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let obstacle = reach
             .obstacle(stage)
             .map(|obstacle| self.reported_cause().unwrap_or(obstacle))
-            .or(is_pending.then_some(Obstacle::Admission))
+            .or((is_pending || !self.may_write()).then_some(Obstacle::Admission))
             .or((has_stalled || is_suspended).then_some(Obstacle::Ordering))
             .or(is_stuck.then_some(Obstacle::Commit))?;
         Some(if self.env.system.lacks_descriptors() { Obstacle::Descriptors } else { obstacle })

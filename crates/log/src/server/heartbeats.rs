@@ -2,8 +2,7 @@
 //! lag, round trips and new addresses.
 //!
 //! A heartbeat is also the first message of each connection, and carries the
-//! [credentials](super::identity) of its sender. It is sent as a question about the members, which
-//! earlier releases answer with some text instead of closing the connection.
+//! [credentials](super::identity) of its sender.
 
 use super::clients::connections::{Connection, Connections};
 use super::founders::Finding;
@@ -129,16 +128,12 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let failure = self.fallback.failure_of(&replica.segment().ordering);
         Heartbeat {
             from: Some(Sender { identity, applied, version: replica.machine().program_version() }),
-            run: Some(self.table.own_run()),
+            run: self.table.own_run(),
             to: None,
             replicas: self.progress(),
             digests: self.comparison.own(),
-            epoch: Some(Epoch {
-                number: members.epoch,
-                members: replica.place().1,
-                protocol: PROTOCOL,
-            }),
-            formats: Some(self.format_report()),
+            epoch: Epoch { number: members.epoch, members: replica.place().1, protocol: PROTOCOL },
+            formats: self.format_report(),
             versions: self.version_report(),
             program: replica.machine().program(),
             founding: replica.machine().founding(),
@@ -167,24 +162,29 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             // The leader may not hear the claimant.
             claim: self.own_claim().or_else(|| self.table.direct_claims(self.now).next()),
             waivers: replica.machine().waivers(),
-            wall: Some(self.env.system.unix_time()),
+            wall: self.env.system.unix_time(),
             time: None,
         }
     }
 
     /// Answers a replica or an operator. `None`: it has called the earlier address of another
     /// replica.
-    pub(super) fn answer_heartbeat(&mut self, from: ClientId, beat: Heartbeat) -> Option<()> {
+    pub(super) fn answer_heartbeat(&mut self, from: ClientId, beat: &Heartbeat) -> Option<()> {
         if let Some(Connection::Called) = self.connections.all.get(&from) {
-            return self.hear_scout(from, &beat);
+            return self.hear_scout(from, beat);
         }
 
-        let beat = &self.screen_release(beat);
         let own = self.callee(self.me.index());
         if beat.to.is_some_and(|to| !to.is(&own)) {
             return None;
         }
-        if beat.from.is_some() {
+        if self.excludes(beat.epoch.protocol) {
+            // Like an operator, it gets an answer and no credentials. Final formats in that answer
+            // tell it to upgrade.
+            if let Some((sender, progress)) = beat.sender().filter(|_| self.may_write()) {
+                self.report_outdated(sender.identity, &progress.name());
+            }
+        } else {
             if let Some(Connection::Caller { credentials, freshness, .. }) =
                 self.connections.all.get_mut(&from)
             {
@@ -221,12 +221,12 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
             let behind = Some(self.replica.applied().saturating_sub(sender.applied));
             let progress = Progress { behind, ..progress.clone() };
-            self.table.note_learner(from, progress, sender.applied, beat.protocol(), self.now);
+            self.table.note_learner(from, progress, sender.applied, beat.epoch.protocol, self.now);
         }
         if let Some(who) = member
             && who != self.me.index()
         {
-            if self.table.has_other_run(who, beat.run) {
+            if self.table.has_other_run(who, Some(beat.run)) {
                 self.peers.list[who].redial.note_move();
             }
             self.compare_call(who, beat);
@@ -247,7 +247,11 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     /// A replica that this one has called has answered.
     pub(super) fn heard_heartbeat(&mut self, who: usize, beat: Heartbeat) {
-        let beat = self.screen_release(beat);
+        if self.excludes(beat.epoch.protocol) {
+            return self.refuse_release_of(who);
+        }
+        self.peers.list[who].is_outdated = false;
+
         let is_new = self.peers.list[who].credentials.replace(beat.credentials.clone()).is_none();
         if !self.check_heartbeat(&beat, Route::Answer) {
             // It counts as silent, and is asked again.
@@ -313,7 +317,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     fn hear_founding(&mut self, who: usize, beat: &Heartbeat) {
         let Some(own) = self.replica.machine().founding() else { return };
-        match self.founders.hear(who, own, beat.founding, beat.from.map(|sender| sender.applied)) {
+        let applied = beat.from.map_or(0, |sender| sender.applied);
+        match self.founders.hear(who, own, beat.founding, applied) {
             Some(Finding::Same) if self.replica.lacks_founding() => {
                 self.replica.note_milestone(Milestone::Founded)
             }

@@ -108,20 +108,17 @@ impl Identity {
         wire::names(frame).is_some_and(|(_, cluster, _)| self.names.contains(&cluster))
     }
 
-    /// Whether members may run an earlier release, as far as the state machine knew at the start of
-    /// this turn.
-    pub(super) fn is_upgrading(&self) -> bool {
+    /// Whether the cluster had no identity at the start of this turn.
+    pub(super) fn is_nameless(&self) -> bool {
         self.naming == Naming::WithoutIdentity
     }
 }
 
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
-    /// Whether the messages of a replica with these credentials count. Only the earliest release
-    /// sends messages before any heartbeat.
+    /// Whether the messages of a replica with these credentials count.
     #[inline]
-    pub(super) fn admits(&self, theirs: Option<&Credentials>) -> bool {
-        let (announced, theirs) =
-            (&self.identity.own, theirs.unwrap_or(&Credentials::EarlierRelease));
+    pub(super) fn admits(&self, theirs: &Credentials) -> bool {
+        let announced = &self.identity.own;
         // The charter of a recognised cluster is adopted with its heartbeat.
         if let (None, Some(charter)) = (self.replica.charter(), theirs.charter()) {
             return self.has_founded(charter);
@@ -166,13 +163,13 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             .for_each(|(caller, _)| clients.send(*caller, &answer));
     }
 
-    /// Proposes a charter if this replica leads a cluster without one, and all members can read it.
+    /// Proposes a charter if this replica leads a cluster without one, and all members answer.
     pub(super) fn propose_charter(&mut self) {
-        let is_upgraded = |who: usize| matches!(&self.peers.list[who].credentials, Some(theirs @ Credentials::Founded(_)) if self.admits(Some(theirs)));
+        let is_founder = |who: usize| matches!(&self.peers.list[who].credentials, Some(theirs @ Credentials::Founded(_)) if self.admits(theirs));
         if self.replica.charter().is_none()
             && self.replica.is_member()
             && self.replica.leader() == self.me
-            && self.peers.others().all(is_upgraded)
+            && self.peers.others().all(is_founder)
         {
             let id = ClusterId::random(&*self.env.system);
             let mut founders = self.replica.founders();
@@ -195,7 +192,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         // A learner may be left over from an earlier cluster, and must not decide anything about a
         // member.
         if beat.sender().is_none_or(|(_, progress)| progress.role == Role::Learner) {
-            return self.admits(Some(&beat.credentials));
+            return self.admits(&beat.credentials);
         }
         if let (None, Some(charter)) = (self.replica.charter(), beat.credentials.charter()) {
             if !self.recognises(charter, beat, route) {
@@ -236,8 +233,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
         // In an earlier epoch the name may be that of a removed member.
         let holder = beat.holders.named(self.members.list[self.me.index()].peer);
-        let holder =
-            holder.filter(|_| beat.epoch.is_some_and(|epoch| epoch.number >= self.members.epoch));
+        let holder = holder.filter(|_| beat.epoch.number >= self.members.epoch);
         let tenure =
             holder.map(|holder| holder.tenure_of(self.replica.life(), self.replica.votes_from()));
         if tenure == Some(Tenure::Superseded) {
@@ -312,8 +308,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         self.identity.conflict.is_some_and(|(_, until)| self.now < until)
     }
 
-    /// Tells the others, so that they stop too. A replica that is behind cannot compare the hash,
-    /// but one of an earlier release heeds only that.
+    /// Tells the others, so that they stop too. A replica that is behind cannot compare the hash.
     pub(super) fn report_conflict(&mut self, clients: &mut impl Network) {
         let Some((slot, _)) = self.identity.conflict.filter(|_| self.now >= self.peers.ask_at)
         else {
@@ -329,8 +324,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let Some((sender, progress)) = beat.sender() else { return };
         let theirs = recognition::members_of(beat);
         let is_listed = |identity| theirs.iter().any(|replica| replica.identity == identity);
-        let has_grown = theirs.len() > self.members.list.len()
-            && beat.epoch.is_some_and(|epoch| epoch.number > 0);
+        let has_grown = theirs.len() > self.members.list.len() && beat.epoch.number > 0;
         let is_part = has_grown
             && !matches!(mismatch, Mismatch::Members(_))
             && is_listed(self.members.list[self.me.index()].peer)
@@ -365,16 +359,25 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         }
     }
 
+    /// Warns once of a replica whose release cannot read the final formats.
+    pub(super) fn report_outdated(&mut self, identity: SocketAddr, name: &str) {
+        let foreign = &mut self.identity.foreign;
+        if foreign.len() < MAX_FOREIGN && !foreign.contains_key(&identity) {
+            foreign.insert(identity, None);
+            let why = "it runs an earlier release, but this cluster is upgraded; upgrade it";
+            self.events.emit(&Event::warn("other_cluster").with("replica", name).with("why", why));
+        }
+    }
+
     /// Stops this replica if most members belong to another cluster. A cluster from before its
     /// restore or recovery does not count.
     pub(super) fn check_own_cluster(&mut self) {
         let own = self.replica.credentials();
         let others = self.peers.list.iter().filter_map(|peer| peer.credentials.as_ref());
-        let mismatches = others
+        let foreign: Vec<Mismatch> = others
             .filter(|theirs| theirs.restored_at() >= own.restored_at())
-            .filter_map(|theirs| own.admit(theirs).err());
-        let foreign: Vec<Mismatch> =
-            mismatches.filter(|mismatch| *mismatch != Mismatch::EarlierRelease).collect();
+            .filter_map(|theirs| own.admit(theirs).err())
+            .collect();
         if is_majority(foreign.len(), self.replica.place().1) {
             self.replica.fail(ReplicaError::OtherCluster(foreign[0]));
         }
@@ -436,7 +439,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let names = alias.into_iter().chain([name]);
         self.identity.names = names.map(|name| digest_bytes(name.as_bytes())).collect();
 
-        // The protocol learns from the health that all members are upgraded.
+        // The protocol learns the identity from the health.
         self.update_health();
     }
 }

@@ -55,7 +55,7 @@ fn protocol_in(words: &[&str]) -> u32 {
 enum Refusal {
     NoDisks,
     Malformed(String),
-    EarlierRelease,
+    Outdated,
     WasRemoved,
     Impossible(String),
 }
@@ -69,7 +69,7 @@ impl fmt::Display for Refusal {
             Refusal::Malformed(request) => {
                 write!(f, "{request}: expected `add PEER CLIENTS LIFE` or `remove PEER`")
             }
-            Refusal::EarlierRelease => {
+            Refusal::Outdated => {
                 f.write_str("the new replica runs an earlier release than this cluster: upgrade it")
             }
             Refusal::WasRemoved => ReplicaError::Removed.fmt(f),
@@ -168,12 +168,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 };
                 match parse().ok_or_else(malformed)? {
                     member if members.place(member.peer).is_some() => Ok(None),
-                    _ if protocol.is_empty() && self.replica.charter().is_some() => {
-                        Err(Refusal::EarlierRelease)
-                    }
-                    _ if self.replica.membership.formats().excludes(protocol_in(protocol)) => {
-                        Err(Refusal::EarlierRelease)
-                    }
+                    _ if self.excludes(protocol_in(protocol)) => Err(Refusal::Outdated),
                     member if self.replica.membership.removed().contains(&member.life) => {
                         Err(Refusal::WasRemoved)
                     }
@@ -224,11 +219,11 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn follow_redirect(&mut self, beat: &Heartbeat) {
         let is_from_member =
             beat.sender().is_some_and(|(_, progress)| progress.role != Role::Learner);
-        let Some(epoch) =
-            beat.epoch.filter(|epoch| epoch.number > self.members.epoch && is_from_member)
-        else {
+        let epoch = beat.epoch;
+        if epoch.number <= self.members.epoch || !is_from_member {
             return;
-        };
+        }
+
         let can_follow_log = self.replica.is_member() && !self.is_stranded_before(epoch.number);
         if can_follow_log || self.replica.has_left_epoch() || !self.changes.may_redirect {
             return;

@@ -12,7 +12,7 @@ use crate::ordering::choice;
 use crate::ordering::ending::Report;
 use crate::ordering::handover::Voter;
 use crate::ordering::segment::OrderingReport;
-use crate::progress::{Epoch, Heartbeat, Progress, Role, Sender};
+use crate::progress::{Heartbeat, Progress, Role, Sender};
 use heardof_core::Pid;
 use heardof_lean::SortedMap;
 use heardof_net::ClientId;
@@ -49,13 +49,14 @@ struct Contact {
     /// Why it does not take this replica for the member of its name.
     doubt: Option<Doubt>,
     is_voteless: bool,
-    clock: WallClock,
+    /// What its wall clock has shown at that time.
+    clock: Option<(WallTime, u64)>,
     report: Option<Sender>,
     /// How many slots it was behind this replica then, and how many ahead.
     behind: u64,
     ahead: u64,
     /// The epoch that it has reported on the connection that there is.
-    epoch: Option<Epoch>,
+    epoch: Option<u64>,
     /// How much longer than usual it may be silent, because disks or links are slow.
     delay: u64,
     /// The protocol that it has last reported, on any connection.
@@ -69,17 +70,6 @@ struct Contact {
     is_unready: bool,
     /// Its own, or one that it relays.
     claim: Option<Claim>,
-}
-
-/// The wall clock of another replica.
-#[derive(Clone, Copy, Default)]
-enum WallClock {
-    #[default]
-    Unread,
-    /// An earlier release does not report it. It counts as equal to that of this replica.
-    Unreported,
-    /// What it has shown at that time.
-    Read(WallTime, u64),
 }
 
 /// A heartbeat that is not answered yet.
@@ -123,20 +113,17 @@ impl PeerTable {
         now: u64,
     ) -> Option<u64> {
         let contact = &mut self.contacts[who];
-        // A replica that reports an epoch also sends heartbeats that answer no question; those have
-        // no time.
-        let is_answered =
-            |question: &mut Question| beat.epoch.is_none() || beat.time == Some(question.sent_at);
-        let question = contact.asked.take_if(is_answered);
+        // A heartbeat that answers no question has no time.
+        let question = contact.asked.take_if(|question| beat.time == Some(question.sent_at));
 
-        let role = beat.sender().map_or(Role::Earlier, |(_, progress)| progress.role);
+        let role = beat.sender().map_or(Role::Starting, |(_, progress)| progress.role);
         contact.answered = Some((now, role));
         contact.occupant.note_answer(beat.presence(), beat.time, now);
         contact.doubt = beat.rivals.iter().find(|(run, _)| *run == self.run).map(|(_, why)| *why);
         contact.is_voteless = beat.is_voteless;
         contact.report = beat.from;
-        contact.epoch = beat.epoch;
-        contact.protocol = beat.protocol();
+        contact.epoch = Some(beat.epoch.number);
+        contact.protocol = beat.epoch.protocol;
         contact.orderings = Some(beat.orderings.clone());
         contact.ending = beat.ending;
         contact.pace = beat.pace;
@@ -144,14 +131,10 @@ impl PeerTable {
         contact.claim = beat.claim;
         contact.counts_own_vote = beat.replicas.get(self.me).is_some_and(Progress::votes);
 
-        contact.clock = match (beat.wall, question) {
-            (None, _) => WallClock::Unreported,
-            (Some(wall), Some(question)) => {
-                WallClock::Read(WallTime::recent(wall, (now - question.sent_at) / MS), now)
-            }
-            // It may have been on its way for any time.
-            (Some(_), None) => contact.clock,
-        };
+        // Without a question, the heartbeat may have been on its way for any time.
+        if let Some(question) = question {
+            contact.clock = Some((WallTime::recent(beat.wall, (now - question.sent_at) / MS), now));
+        }
 
         if let Some(sender) = beat.from {
             // Slots that were applied during the round trip are no lag of either side.
@@ -168,7 +151,7 @@ impl PeerTable {
         contact.occupant.note_disconnect(now);
         contact.asked = None;
         contact.answered = None;
-        contact.clock = WallClock::Unread;
+        contact.clock = None;
         contact.epoch = None;
     }
 
@@ -220,15 +203,11 @@ impl PeerTable {
 
     /// What the wall clock of a member shows, if it answers. That of this replica shows `own`.
     pub(super) fn wall_time_of(&self, who: usize, own: u64, now: u64) -> Option<WallTime> {
-        match self.contacts[who].clock {
-            _ if who == self.me => Some(WallTime::exact(own)),
-            _ if !self.is_answering(who, now) => None,
-            WallClock::Unread => None,
-            WallClock::Unreported => Some(WallTime::exact(own)),
-            WallClock::Read(time, at) => {
-                Some(time.shifted((now.saturating_sub(at) / MS).cast_signed()))
-            }
+        if who == self.me {
+            return Some(WallTime::exact(own));
         }
+        let (time, at) = self.contacts[who].clock.filter(|_| self.is_answering(who, now))?;
+        Some(time.shifted((now.saturating_sub(at) / MS).cast_signed()))
     }
 
     /// Whether a member answers from a directory without a vote.
@@ -236,7 +215,7 @@ impl PeerTable {
         self.contacts[who].is_voteless && self.is_answering(who, now)
     }
 
-    /// Whether its last answer says that it is not ready. Earlier releases never do.
+    /// Whether its last answer says that it is not ready.
     pub(super) fn is_unready(&self, who: usize) -> bool {
         self.contacts[who].is_unready
     }
@@ -250,15 +229,14 @@ impl PeerTable {
         self.contacts[who].report
     }
 
-    /// Whether a replica answers heartbeats with heartbeats.
-    pub(super) fn is_reporting(&self, who: usize) -> bool {
-        self.contacts[who].answered.is_some_and(|(_, role)| role != Role::Earlier)
+    /// Whether a replica has answered on the connection that there is.
+    pub(super) fn has_answered(&self, who: usize) -> bool {
+        self.contacts[who].answered.is_some()
     }
 
-    /// The epoch of a replica, if its release reports that. It does not change while a connection
-    /// lasts.
+    /// The epoch of a replica that has answered. It does not change while a connection lasts.
     pub(super) fn epoch_of(&self, who: usize) -> Option<u64> {
-        self.contacts[who].epoch.map(|epoch| epoch.number)
+        self.contacts[who].epoch
     }
 
     /// The protocol that a replica has last reported, on any connection; 0 if it has not.

@@ -54,6 +54,8 @@ pub(super) struct Peer {
     forwarded_at: u64,
     /// It has gone on to the next epoch.
     pub(super) has_moved: bool,
+    /// Its last answer is of a release that cannot read the formats.
+    pub(super) is_outdated: bool,
 }
 
 impl Peers {
@@ -75,6 +77,7 @@ impl Peers {
                 owes_since: None,
                 forwarded_at: 0,
                 has_moved: false,
+                is_outdated: false,
             }
         };
         let list = members.list.iter().map(peer).collect();
@@ -161,7 +164,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     /// Sends commands to the replicas that are to propose them, or pass them on.
     pub(super) fn forward(&mut self, clients: &mut impl Network) {
-        if self.is_unaffiliated() && !injected(Bug::ForwardsToNeighbour) {
+        // Commands of own clients have this release's formats.
+        let must_wait = self.is_unaffiliated() || !self.may_write();
+        if must_wait && !injected(Bug::ForwardsToNeighbour) {
             return;
         }
         while let Some((to, reason, incarnation, records)) = self.replica.forward() {

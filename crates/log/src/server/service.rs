@@ -73,9 +73,13 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         self.replica.activity().unless_lent().inspect(|activity| activity.count_turn());
         self.review_requests(now);
         self.submit_embedded();
-        self.replica.turn(node, now, patience);
+        // Only a turn proposes, so the log gets no entry before its format is final.
+        let may_write = self.may_write();
+        if may_write {
+            self.replica.turn(node, now, patience);
+        }
         self.now = now;
-        if self.wake_waiting() {
+        if self.wake_waiting() && may_write {
             self.replica.turn(node, now, patience);
         }
         self.look_whether_behind();
@@ -99,7 +103,6 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             return Ok(self.digest_committed());
         };
         disk.postpone(is_postponed);
-        disk.note_protocol(self.health.protocol);
         disk.is_closing = self.shutdown.is_draining();
         disk.is_flushing = self.warm_up.needs_write();
         let durable = disk.persist(&mut self.replica, now)?;
@@ -131,7 +134,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     #[inline]
     fn take_frame(&mut self, now: u64, from: Pid, frame: &[u8]) -> bool {
         let is_of_cluster = self.identity.is_named_in(frame);
-        if is_of_cluster || self.identity.is_upgrading() {
+        if is_of_cluster || self.identity.is_nameless() {
             self.timing.peers.note_frame(from, frame.len(), now);
         }
         !self.trusts_frames_of(from, now) && is_of_cluster && self.hold_frame(from, frame)
@@ -185,7 +188,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                     let peer = Pid::new(to);
                     let has_commands = peer == self.replica.forwards_to();
                     // A dead replica refuses each new connection, which is no news.
-                    if self.table.is_reporting(to) {
+                    if self.table.has_answered(to) {
                         self.timing.peers.note_disconnect(to);
                         if has_commands {
                             self.replica.note_lost_route();
@@ -226,7 +229,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         }
         // A new cluster takes several turns to begin, which no message triggers if it has one
         // replica.
-        let is_beginning = self.identity.is_upgrading() && self.now < catch_up::SETTLED;
+        let is_beginning = self.identity.is_nameless() && self.now < catch_up::SETTLED;
         if self.outgoing.is_being_written()
             || self.catch_up.waits()
             || is_beginning

@@ -4,13 +4,11 @@
 //! ```text
 //!   AskLog ──┬──► Decided, Decided .. LogEnd
 //!            ├──► OfferStream   ◄── AskParts ──► Part .. StreamEnd   the state, while it is written: `streams`
-//!            ├──► NoCopy                                             the state cannot be copied now
-//!            └──► OfferSnapshot ◄── AskParts ──► Part ..             a snapshot, for replicas of earlier versions: `frozen`
+//!            └──► NoCopy                                             the state cannot be copied now
 //! ```
 
 pub(super) mod backlog;
 pub(super) mod brake;
-pub(super) mod frozen;
 pub(super) mod spool;
 mod streams;
 
@@ -24,12 +22,11 @@ use crate::platform::network::Network;
 use crate::replica::WINDOW;
 use backlog::Backlog;
 use brake::Brake;
-use frozen::Shared;
 use heardof_lean::SortedMap;
 use heardof_net::ClientId;
 use spool::Spool;
 use std::ops::Range;
-use streams::{Exact, KEPT, Streams};
+use streams::{Exact, Streams};
 
 /// How many bytes of the log are sent to a replica that is behind before it asks again.
 const PORTION: usize = 1 << 20;
@@ -40,18 +37,12 @@ const RETAINED_FOR_COPY: u64 = 16;
 /// The state of this replica for others.
 #[derive(Default)]
 pub(super) struct Outgoing {
-    /// The same snapshot for all replicas of earlier versions.
-    snapshot: Option<Shared>,
-    /// Which parts of it are to be sent in this turn.
-    ranges: Vec<(ClientId, Range<u64>)>,
     /// The state for replicas that read it while it is written.
     pub(super) streams: Streams,
     pub(super) backlog: Backlog,
     pub(super) brake: Brake,
     /// The disk has no room for more journals than usual.
     pub(super) lacks_space: bool,
-    /// When a replica last asked for the snapshot.
-    used_at: u64,
     /// Learners that have the whole log, and the slot that each waits for.
     pub(super) learners: SortedMap<ClientId, u64>,
     /// How many bytes of the log are kept at least.
@@ -116,13 +107,12 @@ impl Outgoing {
 
     /// Whether there is something in memory that is as long as the state, or soon will be.
     pub(super) fn is_there(&self) -> bool {
-        self.snapshot.is_some() || !self.streams.is_empty()
+        !self.streams.is_empty()
     }
 
     /// Whether a thread is writing what a replica waits for.
     pub(super) fn is_being_written(&self) -> bool {
-        self.snapshot.as_ref().is_some_and(|snapshot| snapshot.get().is_none())
-            || self.streams.wait()
+        self.streams.wait()
     }
 }
 
@@ -144,7 +134,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let is_kept = spooled.is_some() || self.replica.log_from(slot).is_some();
         if is_unreplayable || needs_state || slot < self.replica.applied() && !is_kept {
             return match asker {
-                Asker::EarlierRelease => self.offer(to),
                 Asker::Behind { resumed }
                 | Asker::Stateless { resumed }
                 | Asker::Replacing { resumed } => self.offer_stream(to, resumed, None),
@@ -178,61 +167,18 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// Offers the snapshot that there is, or one that is being written: the same for all replicas,
-    /// as long as the log goes on from there.
-    fn offer(&mut self, to: ClientId) {
-        let Server { outgoing, replica, now, env, .. } = self;
-        outgoing.used_at = *now;
-        let is_useful =
-            |snapshot: &Shared| !snapshot.is_lost() && replica.log_from(snapshot.slot).is_some();
-        if !outgoing.snapshot.as_ref().is_some_and(is_useful) {
-            env.free(outgoing.snapshot.take());
-        }
-        let snapshot = outgoing.snapshot.get_or_insert_with(|| {
-            let (snapshot, write) = Shared::of(replica);
-            env.spawn(write);
-            snapshot
-        });
-        let id = snapshot.get().map(|snapshot| snapshot.id());
-        self.connections.send(to, &Message::OfferSnapshot { slot: snapshot.slot, id });
-    }
-
-    /// A replica asks for these bytes of a stream, or of the snapshot with the digest `id`.
+    /// A replica asks for these bytes of a stream.
     pub(super) fn serve_parts(&mut self, to: ClientId, id: u64, range: Range<u64>) {
         if self.outgoing.streams.goes_on(&self.env, to, id, &range, self.now) {
             self.outgoing.backlog.note_request(to, self.now);
-            return;
-        }
-        let snapshot = self.outgoing.snapshot.as_ref().and_then(Shared::get);
-        if snapshot.is_some_and(|snapshot| snapshot.id().digest == id) {
-            self.outgoing.used_at = self.now;
-            self.outgoing.ranges.push((to, range));
-        } else if self.outgoing.streams.knows(to) || self.credentials_at(to).is_some() {
-            // Every release that sends heartbeats understands streams.
-            self.offer_stream(to, None, None);
         } else {
-            self.offer(to);
+            self.offer_stream(to, None, None);
         }
     }
 
     /// Sends the parts that were asked for, and frees what no replica asks for.
     pub(super) fn send_parts(&mut self, clients: &mut impl Network) {
-        let Outgoing { snapshot, used_at, ranges, streams, backlog, .. } = &mut self.outgoing;
-        let ranges = std::mem::take(ranges);
-        if let Some(snapshot) = snapshot.as_ref().and_then(Shared::get) {
-            let id = snapshot.id().digest;
-            for (to, range) in ranges {
-                clients.write(to, |out| {
-                    out.reserve((range.end.saturating_sub(range.start)).min(5 << 20) as usize);
-                    snapshot
-                        .parts(range)
-                        .for_each(|(place, bytes)| Message::Part { id, place, bytes }.encode(out));
-                });
-            }
-        }
-        if self.now > *used_at + KEPT {
-            self.env.free(snapshot.take());
-        }
+        let Outgoing { streams, backlog, .. } = &mut self.outgoing;
         streams.send(clients, backlog, self.now);
         if let Some(why) = streams.close_failed(clients, &self.env, self.now) {
             self.events.emit(&Event::warn("copy_failed").with("why", why));

@@ -97,15 +97,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             if self.own_claim().is_some() {
                 self.push_heartbeat();
             }
-
-            // Without claims it has to apply the seal that admits it, which a snapshot would skip.
-            if self.replica.has_algorithm()
-                && !self.replica.membership.records_holders()
-                && !self.catch_up.is_fetching()
-                && self.has_durable_state()
-            {
-                self.ask(self.peers.others(), clients, &demand);
-            }
         } else if !self.replica.is_member() && !self.replica.has_algorithm() {
             // Not the leader alone: it may be gone, or be this replica.
             self.ask(self.peers.others(), clients, &demand);
@@ -144,10 +135,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             Some(Start::First(incarnations)) if self.startup.has_begun() || self.may_found() => {
                 self.begin_log(incarnations)
             }
-            Some(Start::Again(applied)) if self.replica.membership.records_holders() => {
-                self.startup.claim_after.get_or_insert(applied);
+            Some(Start::Again(applied)) if injected(Bug::HolderUnrecorded) => {
+                self.replica.vote_unclaimed(applied)
             }
-            Some(Start::Again(applied)) => self.replica.take_part_beyond(applied),
+            Some(Start::Again(applied)) => _ = self.startup.claim_after.get_or_insert(applied),
             Some(Start::First(_)) | None => {}
         }
     }
@@ -178,7 +169,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn review_claims(&mut self) {
         let Server { replica, table, now, .. } = self;
         // A directory of release 0.1.1 has no number, nor has a member without a disk.
-        if replica.membership.records_holders() && replica.membership.standing().life.is_none() {
+        if replica.membership.formats().allows_writes()
+            && replica.membership.standing().life.is_none()
+        {
             replica.begin_life();
         }
 
@@ -213,6 +206,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
         self.replica.begin_log(incarnations);
         self.propose_charter();
+        // The journal gets the place and the final formats in one write.
+        self.negotiate_formats();
     }
 }
 

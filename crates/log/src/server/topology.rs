@@ -10,8 +10,7 @@
 //! | a member that lacks the leader or a majority uses a relay | its clients are still served |
 //! | a member is *distant* if a majority is much nearer to another one | it neither asks for the lead nor keeps it |
 //!
-//! A member without a report runs an earlier release, which stands for election on its own. It counts
-//! as agreeing with this one.
+//! A member without a report of this epoch counts as agreeing with this one.
 
 #[cfg(test)]
 mod tests;
@@ -132,7 +131,7 @@ impl Topology {
     /// Takes a question or an answer. Returns whether the sender is stalled.
     pub(super) fn hear(&mut self, who: usize, beat: &Heartbeat, epoch: u64) -> bool {
         let Some(known) = self.reports.get_mut(who) else { return false };
-        let is_in_epoch = beat.epoch.is_some_and(|theirs| theirs.number == epoch);
+        let is_in_epoch = beat.epoch.number == epoch;
         let outlook = beat.outlook.clone().filter(|_| is_in_epoch);
 
         *known = outlook.zip(beat.sender()).map(|(outlook, (sender, progress))| Report {

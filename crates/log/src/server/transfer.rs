@@ -326,6 +326,10 @@ impl StateReceiver {
         }
     }
 
+    pub(crate) fn received_bytes(&self) -> u64 {
+        self.came
+    }
+
     /// Whether nothing more comes.
     pub(crate) fn has_all(&self) -> bool {
         !matches!(self.stage, Stage::Receiving(_))

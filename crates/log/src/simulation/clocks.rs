@@ -3,7 +3,7 @@
 use super::MS;
 use super::system::START;
 use super::world::{Crash, Shape, World};
-use crate::{Batches, Ordering, Release};
+use crate::{Batches, Ordering};
 use heardof_algorithms_log::StableLog;
 
 const HOUR: u64 = 3_600_000;
@@ -120,15 +120,4 @@ fn the_first_command_after_a_downtime_has_the_present_time() {
             assert!(error < 2000, "host {host}, {hours} hours: {error} ms");
         }
     }
-}
-
-#[test]
-fn held_formats_get_no_offset() {
-    let mut world = world([2; 3]);
-    world.hosts[2].machine.hold.set(Some(Release::V0_1_6));
-    world.make_whole();
-    world.expect_hours_ahead(2, 2);
-
-    world.set_clocks([0; 3]);
-    world.expect_hours_ahead(2, 2);
 }

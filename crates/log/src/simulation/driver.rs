@@ -58,8 +58,9 @@ pub(super) struct Machine {
     /// It runs as a [`LocalReplica`](crate::LocalReplica) does: turns come early and late, and when
     /// it is dropped, its clients live on and believe what their handles say.
     pub(super) is_local: Cell<bool>,
-    /// It reports protocol 2, and takes every other replica for one that does.
-    pub(super) is_earlier_release: Cell<bool>,
+    /// Its heartbeats have the second line in place of the first, and it reads them the other way
+    /// round. So it seems to run another release. Both lines have the same length.
+    pub(super) disguise: Cell<Option<[&'static str; 2]>>,
     /// The release whose formats its next process is started to hold.
     pub(super) hold: Cell<Option<Release>>,
     /// It runs with the data of another cluster, so the oracle does not compare its slots.
@@ -153,19 +154,17 @@ impl Driver {
             _ => {}
         }
     }
+}
 
-    /// The bytes of a connection as the release of this host writes and understands them.
-    fn in_own_release(&self, mut bytes: Vec<u8>) -> Vec<u8> {
-        const LINE: &[u8] = b"\nprotocol ";
-        if self.machine.is_earlier_release.get() {
-            for at in 0..bytes.len() {
-                if bytes[..at].ends_with(LINE) {
-                    bytes[at] = b'2';
-                }
+fn replace_line(mut bytes: Vec<u8>, lines: Option<[&str; 2]>) -> Vec<u8> {
+    if let Some([from, to]) = lines {
+        for at in 0..bytes.len() {
+            if bytes[at..].starts_with(from.as_bytes()) {
+                bytes[at..at + to.len()].copy_from_slice(to.as_bytes());
             }
         }
-        bytes
     }
+    bytes
 }
 
 impl crate::run::Driver for Driver {
@@ -455,7 +454,8 @@ impl<'a> Connections<'a> {
             if !bytes.is_empty() {
                 digest::note(Effect::Messages, &[end as u64], &bytes);
             }
-            self.driver.network.borrow_mut().send(end, self.driver.in_own_release(bytes))
+            let bytes = replace_line(bytes, self.driver.machine.disguise.get());
+            self.driver.network.borrow_mut().send(end, bytes)
         });
         std::mem::take(&mut self.hanging_up)
             .into_iter()
@@ -487,7 +487,8 @@ impl<'a> Connections<'a> {
                 continue;
             };
             let bytes = std::mem::take(&mut network.borrow_mut().sockets[end].received);
-            let bytes = self.driver.in_own_release(bytes);
+            let disguise = self.driver.machine.disguise.get();
+            let bytes = replace_line(bytes, disguise.map(|[own, shown]| [shown, own]));
             let used = if bytes.is_empty() {
                 Some(0)
             } else {

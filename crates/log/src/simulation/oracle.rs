@@ -332,21 +332,6 @@ impl Oracle {
         self.members = next;
     }
 
-    /// Whether a request id has tag 2, or a later one.
-    pub(super) fn has_tag_2(&self) -> bool {
-        // A record of kind 4 has its tag after a head of 19 bytes.
-        let is_later = |record: Record<'_>| matches!(record, Record::Command { bytes: bytes @ [4, ..], .. } if bytes[19] >= 2);
-        let mut batches = self.slots.values().flat_map(|batch| Batch::from_bytes(batch));
-        batches.any(|batch| batch.records().any(is_later))
-    }
-
-    pub(super) fn has_groups(&self) -> bool {
-        self.slots
-            .values()
-            .flat_map(|batch| Batch::from_bytes(batch))
-            .any(|batch| has_group(&batch))
-    }
-
     /// Whether an operation has begun so long ago that its client must not retry.
     pub(super) fn is_stale(&self, operation: usize, now: u64) -> bool {
         now - self.history[operation].called > ID_LIFETIME.as_nanos() as u64 / 2

@@ -46,7 +46,7 @@ fn random_runs_lose_no_acknowledged_write() {
         "refused request keys",
         "refused late attempts",
         "rolling upgrades",
-        "held formats",
+        "old directories",
         "local replicas",
         "large states",
         "entries for subscribers",

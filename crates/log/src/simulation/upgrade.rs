@@ -1,64 +1,89 @@
-//! Rolling upgrades under load: first of the release, then of the program. For example, a request
-//! is executed before its command gains a field, and retried afterwards.
+//! Upgrades under load: first of the release, with all members stopped, then a rolling one of the
+//! program. For example, a request is executed before its command gains a field, and retried
+//! afterwards.
+
+#[cfg(test)]
+mod tests;
 
 use super::absence::Order;
 use super::ledger::{Command, Program};
-use super::world::{Crash, World};
-use super::{MS, TIMEOUT};
-use crate::journal::Generation;
-use crate::operation::Action;
+use super::volume::Mount;
+use super::world::{Crash, World, address};
+use super::{CLIENT_PORT, MS, PEER_PORT, TIMEOUT};
+use crate::cluster::formats::FormatState;
+use crate::cluster::standing::Standing;
+use crate::journal::Reading;
 use crate::platform::environment::lock;
+use crate::platform::fs::FileSystem;
 use crate::progress::Heartbeat;
-use crate::{Formats, OperationError, Release, RequestError};
+use crate::{Formats, Location, RequestError};
+use heardof_node::storage;
+use std::io::Cursor;
+
+/// The final and the held protocol in the directories of some releases.
+const OLD_FORMATS: [(Option<u32>, Option<u32>); 4] =
+    [(None, None), (None, Some(4)), (Some(7), None), (Some(7), Some(7))];
 
 impl World {
     /// For a new cluster of three with a typed state.
     pub(super) fn upgrade(&mut self) {
         self.count("rolling upgrades");
         self.load = Some(50 * MS);
-        let holder = self.random.pick(&[None, Some(0), Some(1), Some(2)]);
-        self.upgrade_release(holder);
+        self.upgrade_release();
         self.upgrade_program();
-        if holder.is_some() {
-            self.finalize_formats();
-        }
-        self.expect_formats(Formats::Final);
+        self.expect_final(&[0, 1, 2]);
         self.check();
     }
 
-    /// Only the first start of `holder` in the new release asks for a hold.
-    fn upgrade_release(&mut self, holder: Option<usize>) {
-        self.hosts.iter().for_each(|host| host.machine.is_earlier_release.set(true));
+    /// All members die with undecided votes. Any two of them go on, and the third follows.
+    fn upgrade_release(&mut self) {
+        self.count("old directories");
         self.await_handles();
-        self.roll(|world, host| {
-            assert!(
-                !world.oracle.borrow().has_tag_2(),
-                "the log has a tag that a member cannot read"
-            );
-            assert!(!world.oracle.borrow().has_groups(), "a member cannot read a group in the log");
-            let mut files = world.hosts.iter().flat_map(|host| lock(&host.volume).files());
-            assert!(
-                files.all(|(_, bytes)| Generation::of(&bytes).is_none()),
-                "a member cannot return to the earlier release"
-            );
-            let machine = &world.hosts[host].machine;
-            machine.is_earlier_release.set(false);
-            machine.hold.set((holder == Some(host)).then_some(Release::V0_1_3));
-        });
-        self.hosts.iter().for_each(|host| host.machine.hold.set(None));
-        self.recover("the log keeps the old tag", |world| world.oracle.borrow().has_tag_2());
-        for host in self.members() {
-            // A member may write tag 1 until it has applied that slot.
-            let order = self.order(0, 0);
-            self.execute(host, &order);
-        }
+        let order = self.order(1, 1);
+        let answer = self.execute(0, &order);
 
-        // The digests by position do not survive the following change, so their clients give up.
-        self.await_answers();
-        self.load = None;
-        self.await_answers();
-        self.oracle.borrow_mut().retries.clear();
-        self.load = Some(50 * MS);
+        let formats = self.random.pick(&OLD_FORMATS);
+        (0..3).for_each(|host| self.crash(host, Crash::Process));
+        (0..3).for_each(|host| self.backdate(host, formats));
+
+        let late = self.random.below(3) as usize;
+        let majority = [(late + 1) % 3, (late + 2) % 3];
+        majority.into_iter().for_each(|host| self.start(host));
+        self.expect_final(&majority);
+
+        self.await_handles();
+        assert_eq!(self.outcome(late, &order), Ok(answer), "a retry across an upgrade");
+    }
+
+    /// Gives a stopped directory one more journal, which has the formats of an earlier release.
+    fn backdate(&mut self, host: usize, (finalized, hold): (Option<u32>, Option<u32>)) {
+        const MARK: u64 = u64::MAX;
+        const STANDING: u64 = u64::MAX - 2;
+
+        let owner = Location::plain(address(PEER_PORT, host), address(CLIENT_PORT, host)).owner();
+        let files = lock(&self.hosts[host].volume).files();
+        let journals = files.iter().filter_map(|(name, bytes)| {
+            Some((name.strip_prefix("journal.")?.parse::<u64>().ok()?, bytes))
+        });
+        let (last, bytes) = journals.max_by_key(|(number, _)| *number).expect("it has run");
+        let mut reading = Reading::default();
+        let tail = reading.journal(&owner, Some(last), Cursor::new(&bytes[..]));
+        tail.expect("memory can be read").expect("the journal is whole");
+        let (past, standing) = reading.end();
+
+        let mut formats = FormatState::default();
+        finalized.into_iter().for_each(|protocol| formats.finalize(protocol));
+        let standing = Standing { formats, witness: Default::default(), ..standing };
+        let words = [past.reserved, past.votes_from.unwrap_or(u64::MAX), 0];
+        let words = words.into_iter().chain(hold.map(u64::from));
+
+        let (mut journal, mut log) = storage::create(&owner);
+        log.put_parts(STANDING, None, &[standing.to_string().as_bytes()]);
+        log.put_parts(MARK, Some(0), &[&Vec::from_iter(words.flat_map(u64::to_le_bytes))]);
+        journal.extend(log.seal().expect("there are entries"));
+        let name = format!("journal.{}", last + 1);
+        let mount = Mount::new(&self.hosts[host].volume);
+        mount.replace(name.as_ref(), &journal).expect("there is room");
     }
 
     fn upgrade_program(&mut self) {
@@ -73,42 +98,13 @@ impl World {
         assert_eq!(self.outcome(1, &other), Err(RequestError::IdReused));
     }
 
-    /// A hold survives every fault, and so does its end.
-    fn finalize_formats(&mut self) {
-        self.count("held formats");
-        let lost = self.random.below(3) as usize;
-        self.lose_data(lost);
-        self.make_whole();
-        self.lose_all_power();
-        self.expect_formats(Formats::Held(Release::V0_1_3));
-
-        let asked = self.random.below(3) as usize;
-        let finalize = |world: &mut World| {
-            let call = world.call(asked, Action::FinalizeFormats);
-            world.finish(call, 100 * TIMEOUT).0.expect("the operation ends")
-        };
-        self.crash((asked + 1) % 3, Crash::Process);
-        self.run_for(TIMEOUT);
-        let refused = finalize(self);
-        assert!(matches!(refused, Err(OperationError::NotUpgraded(_))), "{refused:?}");
-        self.expect_formats(Formats::Held(Release::V0_1_3));
-
-        finalize(self).expect("all members answer");
-        self.hosts.iter().for_each(|host| host.machine.hold.set(Some(Release::V0_1_3)));
-        self.lose_all_power();
-    }
-
-    fn lose_all_power(&mut self) {
-        (0..3).for_each(|host| self.crash(host, Crash::Power));
-    }
-
-    fn expect_formats(&mut self, expected: Formats) {
-        self.await_handles();
-        self.run_for(20 * TIMEOUT);
-        for host in 0..3 {
-            let answer = self.ask(host, &Heartbeat::default().to_string());
-            let report = answer.and_then(|text| Heartbeat::parse(&text)?.formats);
-            assert_eq!(report.map(|report| report.state.formats()), Some(expected), "host {host}");
+    fn expect_final(&mut self, hosts: &[usize]) {
+        self.run_for(4000 * MS);
+        for host in hosts {
+            let answer = self.ask(*host, &Heartbeat::default().to_string());
+            let beat = answer.and_then(|text| Heartbeat::parse(&text));
+            let formats = beat.map(|beat| beat.formats.state.formats());
+            assert_eq!(formats, Some(Formats::Final), "host {host}");
         }
     }
 

@@ -11,17 +11,18 @@ const ASK: u8 = 2;
 const DECIDED: u8 = 3;
 const WHERE: u8 = 5;
 const HERE: u8 = 6;
+const TEXT: u8 = 7;
 const NOTHING: u8 = 11;
 const ASK_AGAIN: u64 = 100_000_000;
 
-pub fn say(stream: &mut TcpStream, kind: u8, body: &[&[u8]]) {
+fn say(stream: &mut TcpStream, kind: u8, body: &[&[u8]]) {
     let body = body.concat();
     let frame = [&(1 + body.len() as u32).to_le_bytes()[..], &[kind], &body].concat();
     stream.write_all(&frame).expect("it listens");
 }
 
 /// What it says next, without its length; `None`: nothing for a while.
-pub fn heard(stream: &mut TcpStream, patience: Duration) -> Option<Vec<u8>> {
+fn heard(stream: &mut TcpStream, patience: Duration) -> Option<Vec<u8>> {
     stream.set_read_timeout(Some(patience)).expect("a time");
     let mut length = [0; 4];
     stream.peek(&mut length).ok()?;
@@ -47,6 +48,7 @@ fn a_part_of_the_log_is_asked_for_once() {
     let (mut stream, _) = listener.accept().expect("it calls");
     let mut hello = [0];
     stream.read_exact(&mut hello).expect("it says that it is a replica");
+    say(&mut stream, TEXT, &[&0_u64.to_le_bytes(), b"heartbeat 1\nprotocol 8 0 2\n"]);
 
     // It has just started, and is told that the log is long.
     let until = now() + 2 * PATIENCE;

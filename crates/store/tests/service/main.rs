@@ -21,6 +21,5 @@ mod releases;
 mod replay;
 mod requests;
 mod rescue;
-mod snapshots;
 mod soak;
 mod upgrade;

@@ -43,8 +43,7 @@ impl Members {
 
         // Members measure different time-outs, and so pause for different times.
         let timeout = TIMEOUT << (who % 3);
-        let situation =
-            Situation { reports: &member.heard, may_begin: true, now: self.now, timeout };
+        let situation = Situation { reports: &member.heard, now: self.now, timeout };
         member.end = member.end.or_else(|| member.ending.step(&situation));
     }
 
@@ -147,7 +146,7 @@ fn a_time_out_that_was_long_at_a_cancellation_does_not_lengthen_the_pause() {
         let ability = ending.ability();
         let report =
             Report { vote: ending.vote(), ability, is_busy: false, end: None, complaint: None };
-        ending.step(&Situation { reports: &[Some(report)], may_begin: true, now, timeout });
+        ending.step(&Situation { reports: &[Some(report)], now, timeout });
         assert_eq!(ending.ability(), expected);
     }
 }

@@ -1,7 +1,8 @@
 //! What replica 0 of three does after some events. It has applied 10 slots.
 
 use super::*;
-use crate::snapshot::Snapshot;
+use crate::platform::environment::Environment;
+use crate::snapshot::extend_checksum;
 use Event::*;
 
 #[derive(Clone, Copy, Debug)]
@@ -12,7 +13,7 @@ enum Event {
     Segment(usize, u64),
     Slot,
     LogEnd(usize),
-    /// This source offers a snapshot of 20 slots, in one part.
+    /// This source offers a state of 20 slots, in one part.
     Offers(usize),
     CannotCopy(usize),
     Part,
@@ -23,7 +24,7 @@ enum Event {
 
 /// What it does in the turn of the last event.
 fn reaction(events: &[Event]) -> String {
-    let snapshot = Snapshot::new(20, b"state".into(), 5).id();
+    let env = Environment::os();
     let mut catch_up = CatchUp::new(0, 3);
     let mut time = Time { now: 0, answer_delay: 0 };
     let mut applied = 10;
@@ -40,9 +41,10 @@ fn reaction(events: &[Event]) -> String {
                 done.extend(catch_up.note_log_end(Some(source)).then(|| "level".into()))
             }
             Offers(source) => {
-                let offer = Offer::Snapshot { slot: snapshot.slot, id: Some(snapshot) };
+                let offer = Offer::Stream { slot: 20, id: 7, head: 0 };
                 if catch_up.consider(source, offer, applied, time) == Response::Begin {
-                    catch_up.receive(Transfer::Parts(Incoming::new(snapshot)));
+                    let receiver = StateReceiver::new(&env, 20, 7, 0, Box::new(Vec::<u8>::new()));
+                    catch_up.receive(Transfer::Stream(receiver));
                 }
             }
             CannotCopy(source) => {
@@ -53,8 +55,12 @@ fn reaction(events: &[Event]) -> String {
                 catch_up.give_up(applied, time.now);
             }
             Part => {
-                let whole = catch_up.put_part(snapshot.digest, 0, b"state", time);
-                done.extend(whole.map(|_| "install".into()));
+                catch_up.put_part(7, 0, b"state", time);
+                catch_up.end_stream(7, 5, extend_checksum(0, b"state"));
+                heardof_test_support::wait_until("the state is read", || {
+                    matches!(catch_up.step(applied, time), Step::Install { .. })
+                });
+                done.push("install".into());
             }
             Applied(slots) => applied = slots,
             Installed(source) => catch_up.note_installed(source),
@@ -70,9 +76,10 @@ fn reaction(events: &[Event]) -> String {
                 done.push(format!("ask {source}"));
             }
             Step::AskParts { source } => {
-                done.extend(catch_up.next_range().map(|_| format!("parts {source}")))
+                let ranges = std::iter::from_fn(|| catch_up.next_range()).count();
+                done.extend((ranges > 0).then(|| format!("parts {source}")))
             }
-            Step::Fail { .. } | Step::Install { .. } => unreachable!("no stream was offered"),
+            Step::Fail { .. } | Step::Install { .. } => unreachable!("no state is complete"),
         }
     }
     done.join(", ")

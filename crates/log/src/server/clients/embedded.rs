@@ -109,7 +109,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             me,
             disk,
             waiting,
-            versions,
             embedded,
             health,
             outgoing,
@@ -118,7 +117,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let (Some(Sessions(sessions)), Some(program)) = (embedded, protocol.embedded()) else {
             return;
         };
-        let state = ServerState::of(replica, versions, disk.as_ref(), connections, health);
+        let state = ServerState::of(disk.as_ref(), connections, health);
         for (Session { client, flow, has_more }, kind) in
             sessions.iter_mut().zip([Requests::Commands, Requests::Reads])
         {

@@ -27,7 +27,7 @@ impl Freshness {
         }
     }
 
-    /// Half of the gap leaves a margin for clocks that drift. An earlier release may send no time.
+    /// Half of the gap leaves a margin for clocks that drift. The report of a conflict has no time.
     pub(crate) fn note_heartbeat(&mut self, their_time: Option<u64>) {
         if their_time.is_none_or(|time| time.wrapping_sub(self.their_time) >= self.gap / 2) {
             self.their_time = their_time.unwrap_or(0);

@@ -10,8 +10,6 @@ use crate::metrics::Metrics;
 use crate::progress::Health;
 use crate::replica::Replica;
 use crate::server::serving::brake::Brake;
-use crate::server::serving::frozen::in_memory;
-use crate::server::versions::Versions;
 use crate::server::{Figures, ReplicaHandle, Wake};
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
@@ -36,8 +34,6 @@ pub(crate) struct Handle<'a, S> {
 #[derive(Clone, Copy)]
 pub(crate) struct ServerState<'a> {
     health: &'a Health,
-    /// See [`ReplicaHandle::version`].
-    version: Option<u32>,
     /// How many connections there are.
     connections: usize,
     /// How often the disk was full.
@@ -47,16 +43,13 @@ pub(crate) struct ServerState<'a> {
 }
 
 impl<'a> ServerState<'a> {
-    pub(crate) fn of<S: InnerMachine, C>(
-        replica: &Replica<S>,
-        versions: &Versions,
+    pub(crate) fn of<C>(
         disk: Option<&Disk>,
         connections: &Connections<C>,
         health: &'a Health,
     ) -> ServerState<'a> {
         ServerState {
             health,
-            version: versions.of(replica),
             connections: connections.all.len(),
             full_disk: disk.map_or(0, |disk| disk.full),
             is_full: connections.is_full,
@@ -154,10 +147,14 @@ impl<S: InnerMachine> ReplicaHandle for Handle<'_, S> {
         self.waiting.count()
     }
     fn version(&self) -> Option<u32> {
-        self.state.version
+        // Every replica knows the commands of version 2.
+        Some(self.replica.machine().version()).filter(|version| *version > 1).or(Some(0))
     }
     fn memory(&self) -> Option<u64> {
-        in_memory().map(|bytes| bytes as u64)
+        let status = std::fs::read_to_string("/proc/self/status").ok()?;
+        let resident = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
+        let kilobytes: u64 = resident.trim().strip_suffix(" kB")?.parse().ok()?;
+        Some(kilobytes * 1024)
     }
     fn unblock(&mut self, client: u64, why: Wake) -> bool {
         let waits = self.waiting.has(client);

@@ -108,15 +108,6 @@ impl Waiting {
         ready
     }
 
-    /// The clients that wait for nothing that has a name.
-    pub(crate) fn nameless(&self) -> Vec<ClientId> {
-        self.clients
-            .iter()
-            .filter(|(_, waiter)| waiter.names.is_empty())
-            .map(|(client, _)| *client)
-            .collect()
-    }
-
     /// The clients whose time is over, but for those that just try.
     pub(crate) fn over(&self, now: u64) -> Vec<ClientId> {
         let over = self.ends.range(..=(now, ClientId::MAX)).map(|(_, client)| *client);

@@ -25,8 +25,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     }
 
     pub(crate) fn wake(&mut self, client: ClientId, why: Wake) {
-        let Server { replica, protocol, me, disk, waiting, versions, health, .. } = self;
-        let state = ServerState::of(replica, versions, disk.as_ref(), &self.connections, health);
+        let Server { replica, protocol, me, disk, waiting, health, .. } = self;
+        let state = ServerState::of(disk.as_ref(), &self.connections, health);
         let Connections { all, out, .. } = &mut self.connections;
         let Some(Connection::Client(connection, flow)) = all.get_mut(&client) else { return };
         let mut handle = Handle {
@@ -61,8 +61,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             match self.protocol.waits(connection) {
                 Some(wait) => {
                     (flow.waits, begins) = (true, true);
-                    // It waits for no answer, and for nothing that could appear.
-                    self.versions.awaited |= wait.names.is_empty() && flow.open == 0;
                     self.waiting.put(client, &wait, self.now);
                 }
                 // It tries, or has all it wanted.

@@ -153,7 +153,7 @@ impl Histories {
 }
 
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
-    /// A log has no hash before its charter, and so none while a member runs release 0.1.1.
+    /// A log has no hash before its charter.
     pub(in crate::server) fn checks_histories(&self) -> bool {
         self.replica.history_before(self.replica.applied()).is_some()
             && !injected(Bug::HistoryUnchecked)
@@ -187,7 +187,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Compares the logs by a heartbeat that answers on the connection to this replica.
     pub(in crate::server) fn compare_answer(&mut self, who: usize, beat: &Heartbeat) {
         let histories = &mut self.histories;
-        histories.meet(who, beat.run, self.now);
+        histories.meet(who, Some(beat.run), self.now);
         histories.hear(who, self.now);
         let is_current = match histories.peers[who].verdict {
             Verdict::Unknown { since } => beat.time.is_some_and(|asked_at| asked_at >= since),
@@ -209,7 +209,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let is_behind = theirs < self.replica.applied() && !beat.histories.is_empty();
 
         let histories = &mut self.histories;
-        histories.meet(who, beat.run, self.now);
+        histories.meet(who, Some(beat.run), self.now);
         histories.hear(who, self.now);
         if !histories.peers[who].is_unknown() || !can_be_asked && !is_behind {
             self.compare_history(who, beat, self.replica.applied());

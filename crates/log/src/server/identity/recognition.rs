@@ -30,7 +30,7 @@ pub(in crate::server) enum Route {
 
 /// The members that a heartbeat lists, without the learners.
 pub(super) fn members_of(beat: &Heartbeat) -> &[Progress] {
-    &beat.replicas[..beat.epoch.map_or(0, |epoch| epoch.members.min(beat.replicas.len()))]
+    &beat.replicas[..beat.epoch.members.min(beat.replicas.len())]
 }
 
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
@@ -49,8 +49,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
         let theirs = members_of(beat);
         let n = self.members.list.len();
-        let is_first_epoch =
-            self.members.epoch == 0 && beat.epoch.is_some_and(|epoch| epoch.number == 0);
+        let is_first_epoch = self.members.epoch == 0 && beat.epoch.number == 0;
         if is_first_epoch && theirs.len() != n {
             return false;
         }

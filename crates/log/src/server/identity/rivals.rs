@@ -43,13 +43,12 @@ impl Rivals {
 
     /// For a heartbeat.
     pub(in crate::server) fn report(&self) -> Vec<(u64, Doubt)> {
-        let entry = |rival: &Rival| Some((rival.beat.run?, rival.doubt));
-        self.0.values().filter_map(entry).take(MAX_LISTED).collect()
+        self.0.values().map(|rival| (rival.beat.run, rival.doubt)).take(MAX_LISTED).collect()
     }
 
     #[inline]
     fn has_run(&self, run: Option<u64>) -> bool {
-        !self.0.is_empty() && self.0.values().any(|rival| rival.beat.run == run)
+        !self.0.is_empty() && self.0.values().any(|rival| Some(rival.beat.run) == run)
     }
 
     fn unverified(&self, member: usize) -> Vec<(ClientId, Box<Heartbeat>)> {
@@ -121,6 +120,11 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     #[inline]
     pub(in crate::server) fn admits_votes_of(&self, remote: Remote) -> bool {
         let member = remote.process.index();
+        // Frames do not name a protocol, and such a member would misread their commands.
+        if self.peers.list.get(member).is_some_and(|peer| peer.is_outdated) {
+            return false;
+        }
+
         let is_displacing = || {
             self.table.has_other_run(member, remote.run)
                 && self.table.is_answering(member, self.now)
@@ -128,8 +132,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         remote.run.is_none() || !self.rivals.has_run(remote.run) && !is_displacing()
     }
 
-    /// Whether this replica may open connections for votes. A receiver of an earlier release would
-    /// give them the place of those of the member.
+    /// Whether this replica may open connections for votes. Those of a duplicate must not take
+    /// the place of the member's.
     #[inline]
     pub(in crate::server) fn may_call_voters(&self) -> bool {
         let has_vote = self.replica.knows_place() || self.replica.charter().is_none();

@@ -3,7 +3,6 @@
 
 use super::Segmented;
 use crate::batch::Batch;
-use crate::cluster::formats::ENDING_PROTOCOL;
 use crate::events::Event;
 use crate::machine::InnerMachine;
 use crate::ordering::ending::{End, StoredVote, Vote};
@@ -70,9 +69,9 @@ impl<S: InnerMachine, F: Protocol> Segmented<'_, S, F> {
         self.life.close(end);
 
         let first = self.first();
-        let Server { replica, health, .. } = &*self.server;
+        let Server { replica, .. } = &*self.server;
         let Some(stored) = self.stored().filter(|stored| stored.rounds_of == first) else { return };
-        if health.protocol < ENDING_PROTOCOL || !replica.has_algorithm() || replica.has_failed() {
+        if !self.server.may_write() || !replica.has_algorithm() || replica.has_failed() {
             return;
         }
         if stored.is_synced {
@@ -124,7 +123,6 @@ impl<S: InnerMachine, F: Protocol> Segmented<'_, S, F> {
             is_busy: timing.reading().queued_bytes > 0
                 || table.furthest(server.now) > Some(applied),
             request: replica.request().next().map(Batch::number),
-            may_begin: server.health.protocol >= ENDING_PROTOCOL,
             timeout: timing.timeout_for_all(),
             answer_delay: timing.answer_delay(),
         }

@@ -304,6 +304,10 @@ impl SegmentRun {
             Progress::Announced | Progress::Read | Progress::Delivered { .. } => return None,
         };
 
+        if !replica.membership.formats().allows_writes() {
+            return None;
+        }
+
         let lags = replica.applied() > self.scanned_end();
         let is_stranded = lags && now > *self.lags_since.get_or_insert(now) + MAX_LAG;
         replica.extend_request(false);

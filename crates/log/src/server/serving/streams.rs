@@ -17,7 +17,7 @@ use heardof_net::ClientId;
 use std::ops::Range;
 
 /// How long an unused frozen state is kept for the next request, in nanoseconds.
-pub(crate) const KEPT: u64 = 3_000_000_000;
+const KEPT: u64 = 3_000_000_000;
 /// How often a replica hears that the next part is being written, in nanoseconds: less than it
 /// takes for [silence](SILENT).
 const TOLD: u64 = SILENT / 5;
@@ -95,11 +95,6 @@ impl Streams {
             senders.push(StateSender::new(env, source, to, range));
         }
         true
-    }
-
-    /// Whether the replica at the other end understands streams.
-    pub(crate) fn knows(&self, client: ClientId) -> bool {
-        self.offered.contains_key(&client)
     }
 
     /// A receiver asks for the log from this slot on, so it has all earlier states. Until then the

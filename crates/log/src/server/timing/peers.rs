@@ -17,7 +17,7 @@ const KEEPALIVE_INTERVAL: u64 = 300_000_000;
 /// How a replica shows that it is alive.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 enum Sign {
-    /// It runs an earlier release, or one of the two is no member of the other's epoch.
+    /// One of the two is no member of the other's epoch.
     #[default]
     Heartbeats,
     Frames,
@@ -184,7 +184,7 @@ impl PeerDelays {
     /// Takes a heartbeat, be it a question or an answer. `epoch`: that of this replica, unless it is
     /// to send no keepalives.
     pub(in crate::server) fn hear(&mut self, who: usize, beat: &Heartbeat, epoch: Option<u64>) {
-        let is_in_epoch = beat.epoch.is_some_and(|theirs| Some(theirs.number) == epoch);
+        let is_in_epoch = Some(beat.epoch.number) == epoch;
         let peer = &mut self.peers[who];
         peer.sign =
             if is_in_epoch && beat.unheard.is_some() { Sign::Frames } else { Sign::Heartbeats };

@@ -12,7 +12,7 @@ use crate::simulation::operator::RECOVERY_TIME;
 use crate::simulation::volume::{Content, Mount};
 use crate::simulation::world::{Crash, Shape, World, address};
 use crate::simulation::{PEER_PORT, TIMEOUT};
-use crate::{Batches, Ordering, Release};
+use crate::{Batches, Ordering};
 use heardof_algorithms_log::{Raft, StableLog};
 use heardof_test_support::by_tier;
 use std::path::Path;
@@ -148,23 +148,18 @@ fn a_recovery_skips_only_what_no_replica_has_finished() {
 }
 
 #[test]
-fn commands_are_stamped_only_while_the_formats_are_final() {
-    for (hold, expected) in [(None, Some(7)), (Some(Release::V0_1_3), None)] {
-        let mut world = world(1);
-        world.suspend_oracle();
-        world.hosts[2].machine.hold.set(hold);
-        // The stamp is that of the proposer.
-        lock(&world.hosts[1].volume).defects.stamp = Some(8);
-        (0..3).for_each(|host| world.start(host));
-        world.write_directly(0, 1);
+fn a_replay_finds_the_stamp_of_the_proposer() {
+    let mut world = world(1);
+    world.suspend_oracle();
+    lock(&world.hosts[1].volume).defects.stamp = Some(8);
+    (0..3).for_each(|host| world.start(host));
+    world.write_directly(0, 1);
 
-        // A replay finds the same stamp.
-        world.crash(1, Crash::Power);
-        world.start(1);
-        for host in 0..3 {
-            assert_eq!(world.read_ledger(host).executed, [1]);
-            let seen = lock(&world.hosts[host].volume).defects.seen_stamps.clone();
-            assert_eq!(seen, [expected].into(), "host {host}");
-        }
+    world.crash(1, Crash::Power);
+    world.start(1);
+    for host in 0..3 {
+        assert_eq!(world.read_ledger(host).executed, [1]);
+        let seen = lock(&world.hosts[host].volume).defects.seen_stamps.clone();
+        assert_eq!(seen, [Some(7)].into(), "host {host}");
     }
 }
