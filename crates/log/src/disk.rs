@@ -21,7 +21,7 @@ mod snapshots;
 mod start;
 
 pub(crate) use contents::{Contents, ReadLock, StoredSnapshot, has_unfinalized_log};
-pub(crate) use offline::{Purpose, Unfinished};
+pub(crate) use offline::{NewDirectory, Purpose};
 
 use crate::cluster::directory::Location;
 use crate::cluster::witness::{Confirmation, Extent};

@@ -84,7 +84,7 @@ pub use voting::Begun;
 use answers::Answers;
 use catch_up::CatchUp;
 use checkpoints::Checkpoints;
-use clock::Clock;
+use clock::{LogClock, Monotonic};
 use commands::Commands;
 use forwarding::Forwarded;
 use integrity::Integrity;
@@ -156,7 +156,7 @@ pub struct Replica<S> {
     offers: Offers,
     /// Slots after a seal whose instances may still run.
     void_slots: Range<u64>,
-    clock: Clock,
+    clock: LogClock,
     checkpoints: Checkpoints,
     integrity: Integrity,
     /// Which call of its state it is in.
@@ -204,7 +204,7 @@ impl<S: InnerMachine> Replica<S> {
             choice: Choice::default(),
             offers: Offers::default(),
             void_slots: 0..0,
-            clock: Clock::default(),
+            clock: LogClock::default(),
             checkpoints: Checkpoints::default(),
             integrity: Integrity::default(),
             activity,
@@ -338,7 +338,7 @@ impl<S: InnerMachine> Replica<S> {
         self.abandon_void(node, now);
         let has_applied = self.leadership.timer.turn(now, patience, self.applied);
         if has_applied {
-            self.clock.applied_at = now;
+            self.clock.applied_at = Monotonic(now);
             self.leadership.demand = None;
             // The window has moved.
             self.bypass_suspect(node, now);
@@ -347,7 +347,7 @@ impl<S: InnerMachine> Replica<S> {
         }
         let with_transfers = patience.saturating_add(self.leadership.timer.allowance);
         self.catch_up.turn(now, with_transfers, has_applied);
-        self.run_clock(now);
+        self.run_clock(Monotonic(now));
         if self.recovery.is_needed() {
             self.resume(node, now);
         }

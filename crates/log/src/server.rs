@@ -82,7 +82,7 @@ use comparison::Comparison;
 pub use dispatch::is_equal;
 use events::Events;
 use formats::Negotiation;
-use founders::Founders;
+use founders::FoundingReports;
 use heartbeats::Schedule;
 use identity::{Acceptance, Histories, Identity, Rivals};
 use joining::Joining;
@@ -193,7 +193,7 @@ pub struct Server<S, F: Protocol> {
     /// What they have answered to a replica without stored votes.
     startup: Startup,
     acceptance: Acceptance,
-    founders: Founders,
+    founders: FoundingReports,
     joining: Joining,
     changes: Changes,
     shutdown: Shutdown,
@@ -294,7 +294,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             formats: Negotiation::new(n, replica.membership.formats(), config.hold),
             changes: Changes::new(&replica, disk.is_some()),
             startup: Startup::new(me.index() as u16, replica.life(), n),
-            founders: Founders::default(),
+            founders: FoundingReports::default(),
             programs: Programs::new(replica.machine().program().is_some()),
             timing: Timing::new(config.timeout, me, n, replica.place().1),
             replica,

@@ -157,7 +157,7 @@ impl Files {
 }
 
 /// A new data directory during a restore. If this is dropped, its mark stays.
-pub(crate) struct Unfinished {
+pub(crate) struct NewDirectory {
     disk: Disk,
     /// An interrupted restore has left the mark.
     was_marked: bool,
@@ -165,13 +165,13 @@ pub(crate) struct Unfinished {
     created: Vec<PathBuf>,
 }
 
-impl Unfinished {
+impl NewDirectory {
     /// Creates a directory, and locks it.
     pub(crate) fn open(
         env: &Environment,
         directory: &Path,
         owner: Owner,
-    ) -> Result<Unfinished, ReplicaError> {
+    ) -> Result<NewDirectory, ReplicaError> {
         let is_missing = |path: &&Path| {
             !path.as_os_str().is_empty()
                 && env.files.list(path).is_err_and(|error| error.kind() == ErrorKind::NotFound)
@@ -183,7 +183,7 @@ impl Unfinished {
             return Err(disk.files.error(io::Error::other(Obstacle::Used)).into());
         }
         let was_marked = disk.files.is_restoring().map_err(|error| disk.files.error(error))?;
-        Ok(Unfinished { disk, was_marked, created })
+        Ok(NewDirectory { disk, was_marked, created })
     }
 
     /// Keeps every replica from starting in the directory.
@@ -205,7 +205,7 @@ impl Unfinished {
         Ok(self.unmark()?)
     }
 
-    /// Leaves everything as it was before [`open`](Unfinished::open).
+    /// Leaves everything as it was before [`open`](NewDirectory::open).
     pub(crate) fn withdraw(self) -> Result<(), NetError> {
         if !self.was_marked {
             self.unmark()?;

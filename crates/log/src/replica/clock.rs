@@ -1,35 +1,48 @@
 //! The clock of the log, by which keys and leases expire. [`crate::batch`] describes how it
 //! advances.
 
+mod offset;
+mod uptime;
+
+pub(super) use uptime::Monotonic;
+
 use super::Replica;
-use crate::cluster::wall_time::{LastingError, TOLERANCE, WallTime};
+use crate::cluster::wall_time::{TOLERANCE, WallTime};
 use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
+use offset::Offset;
+use uptime::{Age, Uptime};
 
-/// So long after its start a replica waits for another one that knows the time, in milliseconds.
-const UNKNOWN: u64 = 300;
+/// So long after its start a replica waits for another one that knows the time.
+const UNKNOWN_MILLIS: u64 = 300;
 /// So long it then waits for further members if the wall clocks disagree, and for the leader to
 /// start the clock.
-const PATIENCE: u64 = 1000;
-/// How often it asks, in nanoseconds.
-const ASKS: u64 = 100_000_000;
+const START_MILLIS: u64 = 1000;
+/// How often it asks.
+const ASK_MILLIS: u64 = 100;
 /// In so many milliseconds the clock of the log comes nearer to the wall time by one.
-const LEANS: u64 = 1000;
-/// An offset that is not in the log after so many milliseconds is proposed again.
-const REPEAT_OFFSET: u64 = 1000;
-const MS: u64 = 1_000_000;
+const SLEW_MILLIS: u64 = 1000;
 
-/// How a replica knows the time.
+/// How a replica knows the time. It passes through these states in this order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 enum Source {
     /// Not at all: it has just started, and does not know how much has passed since the log's last
     /// time.
     #[default]
-    None,
+    Unknown,
+    /// Not yet, because the wall clocks of the starting majority disagree.
+    Disputed { since: Age },
     /// From the wall time, because no other replica knew.
-    Wall,
+    Guessed { at: Age },
     /// From the log, or another replica that knew it; and since then by its monotonic clock.
     Log,
+}
+
+impl Source {
+    #[inline]
+    fn has_time(self) -> bool {
+        matches!(self, Source::Guessed { .. } | Source::Log)
+    }
 }
 
 /// Whose wall clocks a replica goes by.
@@ -47,58 +60,45 @@ impl Default for Wall {
     }
 }
 
-/// What a replica takes for the time of the log; in milliseconds since 1970, if nothing else is
-/// said.
+/// What a replica takes for the time of the log. Times without a type are milliseconds since 1970,
+/// as in a batch.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Clock {
-    wall: Wall,
-    /// The age at that reading, and whether the next turn is to review it.
-    read_at: u64,
-    is_wall_new: bool,
-    /// By how much the clock of the log is ahead of the wall time, as the applied slots say.
-    pub offset: i64,
-    /// The age since which the clocks of a starting majority disagree.
-    disputed_since: Option<u64>,
-    guessed_at: u64,
-    error: LastingError,
-    /// The offset that the clocks show, if that is another one.
-    found_offset: Option<i64>,
-    /// This replica is to propose it if it leads, but not again before this age.
-    has_correction: bool,
-    corrects_at: u64,
-    /// What that of the log shows now, as far as this replica knows.
+pub(super) struct LogClock {
+    /// What the clock of the log shows now, as far as this replica knows.
     pub time: u64,
     /// The latest time of what is applied.
     pub log: u64,
-    /// When a slot was last applied, in nanoseconds of the monotonic clock.
-    pub applied_at: u64,
     source: Source,
-    /// When `time` was counted on, in nanoseconds of the monotonic clock.
-    at: Option<u64>,
-    /// How much has passed since the start, and since it came nearer to the clock on the wall.
-    age: u64,
-    leans: u64,
-    asked: u64,
+    offset: Offset,
+    uptime: Uptime,
+    /// The milliseconds that have passed since the last slew.
+    unslewed: u64,
+
+    wall: Wall,
+    /// The age at that reading, and whether the next turn is to review it.
+    read_at: Age,
+    is_wall_new: bool,
+
+    /// When a slot was last applied, and when the others are next asked for the time.
+    pub applied_at: Monotonic,
+    ask_at: Monotonic,
 }
 
-impl Clock {
-    /// Time has passed: it is `now` by the monotonic clock, in nanoseconds.
-    pub(super) fn pass(&mut self, now: u64, is_alone: bool) {
-        let at = *self.at.get_or_insert(now);
-        let passed = now.saturating_sub(at) / MS;
-        self.at = Some(at + passed * MS);
-        self.age += passed;
+impl LogClock {
+    /// Lets the time pass until `now`.
+    fn pass(&mut self, now: Monotonic, is_alone: bool) {
+        let passed = self.uptime.pass(now);
         if self.is_wall_new {
-            self.read_at = self.age;
+            self.read_at = self.uptime.age();
         }
 
-        if self.source == Source::None {
+        if !self.source.has_time() {
             return self.guess(is_alone);
         }
 
-        self.leans += passed;
+        self.unslewed += passed;
         self.time = self.time.saturating_add(passed);
-        if self.leans >= LEANS {
+        if self.unslewed >= SLEW_MILLIS {
             self.slew();
         }
         self.time = self.time.max(self.log);
@@ -106,20 +106,21 @@ impl Clock {
 
     #[cold]
     fn slew(&mut self) {
-        let step = self.leans / LEANS;
-        self.leans %= LEANS;
+        let step = self.unslewed / SLEW_MILLIS;
+        self.unslewed %= SLEW_MILLIS;
 
         if let Some(wall) = self.wall_time() {
-            let target = wall.shifted(self.offset).nearest(self.time);
+            let target = wall.shifted(self.offset.applied()).nearest(self.time);
             self.time =
                 target.clamp(self.time.saturating_sub(step), self.time.saturating_add(step));
         }
     }
 
     fn wall_time(&self) -> Option<WallTime> {
+        let elapsed = self.uptime.age().millis() - self.read_at.millis();
         match self.wall {
             Wall::Own(time) => Some(WallTime::exact(time)),
-            Wall::Majority(time) => Some(time?.shifted((self.age - self.read_at).cast_signed())),
+            Wall::Majority(time) => Some(time?.shifted(elapsed.cast_signed())),
         }
     }
 
@@ -127,21 +128,23 @@ impl Clock {
     #[cold]
     fn guess(&mut self, is_alone: bool) {
         self.time = self.log;
-        let is_due = self.log == 0 || is_alone || self.age >= UNKNOWN;
-        let wall = self.wall_time().filter(|_| is_due);
+        let age = self.uptime.age();
+        let is_due = self.log == 0 || is_alone || age.millis() >= UNKNOWN_MILLIS;
+        let Some(wall) = self.wall_time().filter(|_| is_due) else {
+            return self.source = Source::Unknown;
+        };
 
-        let disputed = wall.filter(|wall| wall.is_disputed());
-        self.disputed_since = disputed.map(|_| self.disputed_since.unwrap_or(self.age));
-        let waits = self.disputed_since.is_some_and(|since| self.age < since + PATIENCE);
-        if let Some(wall) = wall.filter(|_| !waits) {
-            // The earliest possible time ends no lease early. A restart may have set the wall clocks,
-            // so the offset may be gone.
-            let earliest = wall.shifted(self.offset.min(0)).earliest();
-            self.time = earliest.max(self.log);
-            self.source = Source::Wall;
-            self.guessed_at = self.age;
-            self.is_wall_new = true;
+        let since = if let Source::Disputed { since } = self.source { since } else { age };
+        if wall.is_disputed() && age < since.plus_millis(START_MILLIS) {
+            return self.source = Source::Disputed { since };
         }
+
+        // The earliest possible time ends no lease early. A restart may have set the wall clocks,
+        // so the offset may be gone.
+        let earliest = wall.shifted(self.offset.applied().min(0)).earliest();
+        self.time = earliest.max(self.log);
+        self.source = Source::Guessed { at: age };
+        self.is_wall_new = true;
     }
 
     /// Follows wall clocks that are set before the guess is in the log. Only in a new log can a step
@@ -149,7 +152,7 @@ impl Clock {
     #[cold]
     fn review_guess(&mut self) {
         let Some(wall) = self.wall_time().filter(|_| self.is_guessing()) else { return };
-        let wall = wall.shifted(self.offset.min(0));
+        let wall = wall.shifted(self.offset.applied().min(0));
 
         let error = wall.error_of(self.time);
         if error.unsigned_abs() > TOLERANCE && (error > 0 || self.log == 0) {
@@ -161,48 +164,41 @@ impl Clock {
     /// end as soon as the downtime is added.
     #[inline]
     pub(super) fn is_unknown(&self) -> bool {
-        self.source == Source::None && matches!(self.wall, Wall::Majority(_))
+        !self.source.has_time() && matches!(self.wall, Wall::Majority(_))
     }
 
     /// Whether the applied slots have yet to bring the time after a start. The wait for that is
     /// limited, because only one member proposes it.
     #[inline]
     pub(super) fn is_outdated(&self) -> bool {
+        let Source::Guessed { at } = self.source else { return self.is_unknown() };
         let differs =
-            || self.time.saturating_sub(self.log) > UNKNOWN || self.found_offset.is_some();
-        self.is_unknown()
-            || self.is_guessing() && self.age < self.guessed_at + PATIENCE && differs()
+            self.time.saturating_sub(self.log) > UNKNOWN_MILLIS || self.offset.found().is_some();
+        differs && self.uptime.age() < at.plus_millis(START_MILLIS)
     }
 
     /// Compares the clocks.
     #[cold]
     fn review_offset(&mut self) {
-        let wall = self.wall_time().filter(|_| self.source != Source::None && self.log > 0);
-        let error = wall.map_or(0, |wall| wall.shifted(self.offset).error_of(self.time));
-        let confirmed = self.error.confirm(error, self.age);
+        let wall = self.wall_time().filter(|_| self.source.has_time() && self.log > 0);
+        let error = wall.map_or(0, |wall| wall.shifted(self.offset.applied()).error_of(self.time));
+        self.offset.review(error, self.is_guessing(), self.uptime.age());
+    }
 
-        // The first commands after a start need the offset.
-        let is_evident = self.is_guessing() && error.unsigned_abs() > TOLERANCE;
-        let error = confirmed.or(is_evident.then_some(error));
-        let found = error.map(|error| self.offset.saturating_add(error));
-
-        // A small rest would only make absolute times odd.
-        self.found_offset =
-            found.map(|found| if found.unsigned_abs() > TOLERANCE / 2 { found } else { 0 });
-        self.has_correction = found.is_some() && self.age >= self.corrects_at;
+    /// The offset in the applied slots.
+    pub(super) fn applied_offset(&self) -> i64 {
+        self.offset.applied()
     }
 
     #[inline]
     pub(super) fn has_correction(&self) -> bool {
-        self.has_correction
+        self.offset.is_due()
     }
 
     /// The entry that corrects the offset.
     #[inline]
     pub(super) fn take_correction(&mut self) -> Option<Marker> {
-        let offset = self.found_offset.filter(|_| std::mem::take(&mut self.has_correction))?;
-        self.corrects_at = self.age + REPEAT_OFFSET;
-        Some(Marker::Clock { offset })
+        self.offset.take_due(self.uptime.age()).map(|offset| Marker::Clock { offset })
     }
 
     /// A batch of this time is applied. Whether the clock of the log goes on with it.
@@ -210,8 +206,8 @@ impl Clock {
     pub(super) fn applies(&mut self, time: u64) -> bool {
         // A guess from before the log had a time gives way. Otherwise this replica would make the
         // clock jump to its wall clock when it leads, and ids would expire early.
-        let is_first = self.source == Source::Wall && self.log == 0 && time > 0;
-        if is_first && self.time.saturating_sub(time) > UNKNOWN {
+        let is_first = self.is_guessing() && self.log == 0 && time > 0;
+        if is_first && self.time.saturating_sub(time) > UNKNOWN_MILLIS {
             self.time = time;
         }
 
@@ -222,7 +218,7 @@ impl Clock {
 
     /// What this replica has proposed is in the log, and others go by it.
     pub(super) fn is_in_log(&mut self) {
-        if self.source == Source::Wall {
+        if self.is_guessing() {
             self.source = Source::Log;
         }
     }
@@ -239,22 +235,22 @@ impl Clock {
     }
 
     pub(super) fn is_guessing(&self) -> bool {
-        self.source == Source::Wall
+        matches!(self.source, Source::Guessed { .. })
     }
 
     /// Whether to ask others for it now.
-    pub(super) fn asks(&mut self, now: u64) -> bool {
-        let asks = self.source != Source::Log
-            && (self.asked == 0 || now >= self.asked.saturating_add(ASKS));
+    fn asks(&mut self, now: Monotonic) -> bool {
+        let asks = self.source != Source::Log && now >= self.ask_at;
         if asks {
-            self.asked = now.max(1);
+            self.ask_at = now.plus_millis(ASK_MILLIS);
         }
         asks
     }
 
     /// The same in the next epoch, where the monotonic clock begins anew.
-    pub(super) fn next_epoch(self) -> Clock {
-        Clock { at: None, asked: 0, applied_at: 0, ..self }
+    pub(super) fn next_epoch(self) -> LogClock {
+        let start = Monotonic::default();
+        LogClock { uptime: self.uptime.next_epoch(), applied_at: start, ask_at: start, ..self }
     }
 }
 
@@ -271,9 +267,9 @@ impl<S: InnerMachine> Replica<S> {
         self.clock.is_wall_new = true;
     }
 
-    /// The monotonic clock shows `now`, in nanoseconds.
+    /// Lets the time pass until `now`, and reviews a new reading of the wall clocks.
     #[inline]
-    pub(super) fn run_clock(&mut self, now: u64) {
+    pub(super) fn run_clock(&mut self, now: Monotonic) {
         self.clock.pass(now, self.membership.n() == 1);
         self.catch_up.is_behind |= self.clock.asks(now);
 
@@ -286,20 +282,18 @@ impl<S: InnerMachine> Replica<S> {
 
     #[cfg(test)]
     pub(crate) fn applied_clock(&self) -> (u64, i64) {
-        (self.clock.log, self.clock.offset)
+        (self.clock.log, self.clock.applied_offset())
     }
 
     pub(super) fn apply_offset(&mut self, offset: i64) {
-        self.clock.offset = offset;
-        self.clock.found_offset = None;
-        self.clock.has_correction = false;
+        self.clock.offset.apply(offset);
         self.machine.clock_offset(offset);
     }
 
     /// By how many milliseconds the clock of the log is ahead of the wall time. That is the offset
     /// in the log, unless a correction is due.
     pub(crate) fn clock_offset(&self) -> i64 {
-        self.clock.found_offset.unwrap_or(self.clock.offset)
+        self.clock.offset.found().unwrap_or(self.clock.applied_offset())
     }
 
     /// The time of the log, if this replica knows it: for others that have just started.
@@ -320,8 +314,12 @@ mod tests {
     const HOUR: u64 = 3_600_000;
     const THEN: u64 = 1_767_225_600_000;
 
-    fn showing(wall: u64) -> Clock {
-        Clock { wall: Wall::Own(wall), ..Clock::default() }
+    fn at(millis: u64) -> Monotonic {
+        Monotonic::default().plus_millis(millis)
+    }
+
+    fn showing(wall: u64) -> LogClock {
+        LogClock { wall: Wall::Own(wall), ..LogClock::default() }
     }
 
     /// What a replica takes for the time a second after its start, and a minute later. The log is
@@ -374,12 +372,12 @@ mod tests {
                 [THEN + 1000, THEN + 61_000],
             ),
         ] {
-            let (mut clock, mut now) = (Clock { log: THEN, ..showing(walls[0]) }, 17);
+            let (mut clock, mut now) = (LogClock { log: THEN, ..showing(walls[0]) }, Monotonic(17));
             clock.pass(now, is_alone);
             heard.into_iter().for_each(|time| clock.hears(time));
             for (k, expected) in expected.into_iter().enumerate() {
                 for _ in 0..[100, 6000][k] {
-                    now += 10 * MS;
+                    now = now.plus_millis(10);
                     clock.wall = Wall::Own(clock.wall_time().unwrap().earliest() + 10);
                     clock.pass(now, is_alone);
                 }
@@ -399,9 +397,9 @@ mod tests {
     #[test]
     fn a_guess_gives_way_to_the_first_time_in_the_log() {
         let mut clock = showing(THEN + HOUR);
-        clock.pass(0, false);
+        clock.pass(at(0), false);
         clock.applies(THEN);
-        clock.pass(10 * MS, false);
+        clock.pass(at(10), false);
         assert_eq!((clock.time, clock.known()), (THEN + 10, None));
     }
 
@@ -414,8 +412,8 @@ mod tests {
             (THEN, THEN - HOUR, THEN),
             (THEN, THEN + 3 * HOUR, THEN + 2 * HOUR),
         ] {
-            let mut clock = Clock { log, ..showing(THEN + 2 * HOUR) };
-            clock.pass(0, true);
+            let mut clock = LogClock { log, ..showing(THEN + 2 * HOUR) };
+            clock.pass(at(0), true);
 
             clock.wall = Wall::Own(corrected);
             clock.review_guess();
@@ -426,20 +424,20 @@ mod tests {
     #[test]
     fn a_guess_gives_way_to_who_knows() {
         let mut clock = showing(THEN + HOUR);
-        clock.pass(0, false);
+        clock.pass(at(0), false);
         assert_eq!(
-            (clock.time, clock.known(), clock.asks(0), clock.asks(1)),
+            (clock.time, clock.known(), clock.asks(at(0)), clock.asks(at(1))),
             (THEN + HOUR, None, true, false)
         );
         clock.hears(THEN);
-        assert_eq!((clock.known(), clock.asks(ASKS)), (Some(THEN), false));
+        assert_eq!((clock.known(), clock.asks(at(ASK_MILLIS))), (Some(THEN), false));
         // It never goes back from what it knows, nor behind the log.
         clock.hears(THEN - 1);
         clock.log = THEN + 5;
-        clock.pass(0, false);
+        clock.pass(at(0), false);
         assert_eq!(clock.known(), Some(THEN + 5));
         let mut first = showing(THEN);
-        first.pass(0, false);
+        first.pass(at(0), false);
         first.is_in_log();
         assert_eq!(first.known(), Some(THEN));
     }

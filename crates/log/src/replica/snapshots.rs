@@ -257,8 +257,8 @@ impl<S: InnerMachine> Replica<S> {
         if !holders.is_empty() {
             members = format!("{FORMAT_WITH_HOLDERS}{holders}\n{members}");
         }
-        if self.clock.offset != 0 {
-            members = format!("{FORMAT_WITH_OFFSET}{}\n{members}", self.clock.offset);
+        if self.clock.applied_offset() != 0 {
+            members = format!("{FORMAT_WITH_OFFSET}{}\n{members}", self.clock.applied_offset());
         }
         put(members.len() as u64);
         head.extend_from_slice(members.as_bytes());

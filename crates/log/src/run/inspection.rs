@@ -1,6 +1,6 @@
 //! Describes a stopped data directory for an operator: `println!("{}", builder.inspect("data")?)`.
 
-use super::survey::{Run, Survey};
+use super::survey::{DirectorySurvey, Run};
 use crate::cluster::ClusterId;
 use crate::cluster::directory::Directory;
 use crate::config::settings::Settings;
@@ -70,7 +70,8 @@ pub(crate) fn inspect_in(
     directory: &Path,
 ) -> Result<Inspection, ReplicaError> {
     let contents = Contents::read(env, directory)?;
-    let (mut survey, mut replica) = Survey::new(directory, contents, &config.orderings, None)?;
+    let (mut survey, mut replica) =
+        DirectorySurvey::new(directory, contents, &config.orderings, None)?;
 
     // The configuration is needed only for names, so it may be empty.
     let given = config.locations().unwrap_or_default();

@@ -7,7 +7,7 @@ use super::Start;
 use super::admission::Admission;
 use super::salvage::{Salvage, Salvaged};
 use super::skip::{Evidence, Refusal, Skip};
-use super::survey::{Survey, TermOf};
+use super::survey::{DirectorySurvey, TermOf};
 use crate::batch::Record;
 use crate::cluster::Fork;
 use crate::config::settings::Settings;
@@ -234,7 +234,8 @@ fn salvage(
     }
 
     let survey = |path: &Path, contents| {
-        Survey::new(path, contents, &config.orderings, sources.term_of).map(|(survey, _)| survey)
+        DirectorySurvey::new(path, contents, &config.orderings, sources.term_of)
+            .map(|(survey, _)| survey)
     };
     let first = survey(directory, Contents::read_unchecked(env, directory)?)?;
     if unfinished

@@ -4,7 +4,7 @@
 
 use crate::backup::{self, Backup, BackupError};
 use crate::cluster::{ClusterId, Fork};
-use crate::disk::Unfinished;
+use crate::disk::NewDirectory;
 use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
@@ -114,7 +114,7 @@ fn vacant_place<'a>(
 pub(crate) struct Founding {
     env: Environment,
     own: Location,
-    directory: Unfinished,
+    directory: NewDirectory,
 }
 
 impl Founding {
@@ -124,7 +124,7 @@ impl Founding {
         machine: &dyn InnerMachine,
     ) -> Result<Founding, RestoreError> {
         let (own, directory) = vacant_place(env, config, machine)?;
-        let directory = Unfinished::open(env, directory, own.owner()).map_err(failed)?;
+        let directory = NewDirectory::open(env, directory, own.owner()).map_err(failed)?;
         if !injected(Bug::RestoreMarkedLate) {
             directory.mark().map_err(failed)?;
         }

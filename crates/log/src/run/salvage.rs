@@ -10,7 +10,7 @@
 //! A lost member may have acknowledged the last two kinds. For example, a follower of Raft has
 //! stored an entry that the lost leader has answered, and has not heard of its commit.
 
-use super::survey::{AcceptedLog, Run, Stateless, Survey, agrees, stateless_replica};
+use super::survey::{AcceptedLog, DirectorySurvey, Run, Stateless, agrees, stateless_replica};
 use crate::cluster::Mismatch;
 use crate::disk::StoredSnapshot;
 use crate::error::ReplicaError;
@@ -67,7 +67,7 @@ impl Obstacle {
 /// The directories so far. The first one is that which is recovered.
 #[derive(Default)]
 pub(super) struct Salvage {
-    surveys: Vec<Survey>,
+    surveys: Vec<DirectorySurvey>,
     decided: BTreeMap<u64, Batch>,
 }
 
@@ -92,7 +92,7 @@ struct Checkpoint {
 
 impl Salvage {
     /// Refuses a directory of another cluster, or with another decision.
-    pub(super) fn add(&mut self, mut survey: Survey) -> Result<(), ReplicaError> {
+    pub(super) fn add(&mut self, mut survey: DirectorySurvey) -> Result<(), ReplicaError> {
         if let Some(why) = survey.diverged.take() {
             return Err(Obstacle::Diverged(why).at(&survey.path));
         }
@@ -170,7 +170,7 @@ impl Salvage {
 
         let mut checkpoints = vec![];
         for (directory, head) in stored.into_iter().chain(snapshots) {
-            let Survey { path, credentials, .. } = &self.surveys[directory];
+            let DirectorySurvey { path, credentials, .. } = &self.surveys[directory];
             let mut replica = stateless_replica();
             replica.restore(head);
             replica.take_failure().map_or(Ok(()), |failure| Err(failure.at(path)))?;

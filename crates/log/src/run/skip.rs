@@ -4,7 +4,7 @@
 //! A replica answers before its journal records that, so the absence of a record proves nothing.
 //! Each member has to show the file [`unfinished`](crate::activity::Unfinished) instead.
 
-use super::survey::{Survey, is_directory_of};
+use super::survey::{DirectorySurvey, is_directory_of};
 use crate::activity::Position;
 use crate::{Location, Member, identity};
 use heardof_lean::SortedSet;
@@ -54,7 +54,7 @@ pub(super) enum Refusal {
 }
 
 impl Evidence {
-    pub(super) fn of(survey: &Survey) -> Evidence {
+    pub(super) fn of(survey: &DirectorySurvey) -> Evidence {
         Evidence {
             path: survey.path.clone(),
             owner: survey.owner,

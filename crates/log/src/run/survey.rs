@@ -26,7 +26,7 @@ pub(crate) type TermOf = dyn Fn(&dyn Any) -> Option<u64> + Send + Sync;
 /// the hash of a log.
 pub(super) struct Stateless;
 
-pub(super) struct Survey {
+pub(super) struct DirectorySurvey {
     pub(super) path: PathBuf,
     pub(super) owner: Owner,
     /// As of its applied slots; none until the log names any.
@@ -67,14 +67,14 @@ pub(super) struct AcceptedLog {
     pub(super) batches: Vec<Batch>,
 }
 
-impl Survey {
+impl DirectorySurvey {
     /// Also returns a replica that has applied what a restart from the directory would.
     pub(super) fn new(
         path: &Path,
         contents: Contents,
         orderings: &Orderings,
         term_of: Option<&TermOf>,
-    ) -> Result<(Survey, Replica<Stateless>), ReplicaError> {
+    ) -> Result<(DirectorySurvey, Replica<Stateless>), ReplicaError> {
         let Contents { owner, snapshot, past, standing, rounds, journaled, diverged, unfinished } =
             contents;
         let mut replica = stateless_replica();
@@ -100,7 +100,7 @@ impl Survey {
             decided.extend(committed.filter(|(slot, _)| *slot >= replica.applied()));
         }
 
-        let survey = Survey {
+        let survey = DirectorySurvey {
             path: path.into(),
             owner,
             members: replica.members().list.clone(),

@@ -7,7 +7,7 @@ use heardof_lean::SortedMap;
 
 /// What the members have answered.
 #[derive(Default)]
-pub(super) struct Founders {
+pub(super) struct FoundingReports {
     reports: SortedMap<usize, FoundingReport>,
     has_log_begun: bool,
     has_found_other: bool,
@@ -21,7 +21,7 @@ pub(super) enum Finding {
     Other,
 }
 
-impl Founders {
+impl FoundingReports {
     /// A member has answered a heartbeat. A bare state machine sends no report.
     pub(super) fn hear(
         &mut self,
@@ -85,7 +85,7 @@ mod tests {
             ("confirmed 0:7", "confirmed 0:8", 9, None, true),
         ] {
             let own = report(own).expect("it is a report");
-            let mut founders = Founders::default();
+            let mut founders = FoundingReports::default();
             let mut hear = || founders.hear(1, own, report(theirs), applied);
 
             assert_eq!([hear(), hear()], [finding, finding.filter(|it| *it == Same)], "{case:?}");
