@@ -27,7 +27,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 
 /// 2001-09-09 01:46:40.
-const ENTRY: Entry = Entry { time: Duration::from_secs(1_000_000_000), version: 1 };
+const ENTRY: Entry = Entry::new(Duration::from_secs(1_000_000_000), 1);
 
 thread_local! {
     /// The result code with which the next execution ends.
@@ -169,39 +169,44 @@ fn apply(database: &mut Database, script: &str) -> Result<String, Rejection> {
 
 /// Executes the command with this number of a proposer.
 fn apply_seeded(database: &mut Database, script: &str, number: u64) -> Result<String, Rejection> {
-    let answer = database.apply_seeded(script.into(), &ENTRY, database.stamp(), [7, number]);
-    answer.unwrap_or_else(|error| panic!("{script}: {error}"))
+    apply_at(database, script, ENTRY.stamped(database.stamp(), [7, number]))
 }
 
 /// Executes a command that release 0.1.3 may have executed, too.
 fn apply_unstamped(database: &mut Database, script: &str) -> Result<String, Rejection> {
-    let answer = database.apply_stamped(script.into(), &ENTRY, None);
-    answer.unwrap_or_else(|error| panic!("{script}: {error}"))
+    apply_at(database, script, stamped(None))
 }
 
 /// Executes a command with the stamp of release 0.1.4.
 fn apply_unaudited(database: &mut Database, script: &str) -> Result<String, Rejection> {
-    let stamp = database.stamp().map(|own| 1 << 56 | own & (u64::MAX >> 8));
-    let answer = database.apply_stamped(script.into(), &ENTRY, stamp);
-    answer.unwrap_or_else(|error| panic!("{script}: {error}"))
+    apply_at(database, script, under_rules(database, 1))
 }
 
 /// Executes a command with the stamp of release 0.1.5.
 fn apply_replayed(database: &mut Database, script: &str) -> Result<String, Rejection> {
-    let stamp = database.stamp_for_0_1_5().inspect(|stamp| assert_eq!(stamp >> 56, 2));
-    let answer = database.apply_seeded(script.into(), &ENTRY, stamp, [7, 0]);
-    answer.unwrap_or_else(|error| panic!("{script}: {error}"))
+    apply_at(database, script, under_rules(database, 2))
 }
 
 /// Executes a command with the stamp of release 0.1.6.
 fn apply_unguarded(database: &mut Database, script: &str) -> Result<String, Rejection> {
-    let stamp = database.stamp_for_0_1_6().inspect(|stamp| assert_eq!(stamp >> 56, 4));
-    let answer = database.apply_seeded(script.into(), &ENTRY, stamp, [7, 0]);
-    answer.unwrap_or_else(|error| panic!("{script}: {error}"))
+    apply_at(database, script, under_rules(database, 4))
+}
+
+fn apply_at(database: &mut Database, script: &str, entry: Entry) -> Result<String, Rejection> {
+    database.apply(script.into(), &entry).unwrap_or_else(|error| panic!("{script}: {error}"))
+}
+
+fn stamped(stamp: Option<u64>) -> Entry {
+    ENTRY.stamped(stamp, [7, 0])
+}
+
+/// The first byte of a stamp is the number of its rules.
+fn under_rules(database: &Database, rules: u64) -> Entry {
+    stamped(database.stamp().map(|own| rules << 56 | own & (u64::MAX >> 8)))
 }
 
 fn commit(database: &mut Database) -> Result<(), StorageError> {
-    database.commit(&heardof_log::testing::commit(1, vec![("key".into(), Some(vec![1]))]))
+    database.commit(&heardof_log::Commit::new(1, vec![("key".into(), Some(vec![1]))]))
 }
 
 fn bytes(mut snapshot: DiskSnapshot) -> Result<Vec<u8>, StorageError> {

@@ -1,8 +1,8 @@
 //! Encodes commands and snapshots. A value is read back unchanged, or the result is an error.
 //!
-//! Format 1 is positional MessagePack. Format 2 is CBOR with field and variant names; [`wire`]
-//! describes it. For example, `encode_command(Format::Cbor, &Some(7), &mut out)` appends
-//! `C1 02 CE 07`, and [`decode_command`] returns `Some(7)` for these bytes.
+//! Format 2 is CBOR with field and variant names; [`wire`] describes it. For example,
+//! `encode_command(&Some(7), &mut out)` appends `C1 02 CE 07`, and [`decode_command`] returns
+//! `Some(7)` for these bytes. Format 1 is positional MessagePack, and is only read.
 
 mod census;
 #[cfg(test)]
@@ -68,55 +68,45 @@ impl Format {
 /// Appends `command` to `out` and verifies that it decodes to the same value. After an error `out`
 /// is unchanged.
 pub(crate) fn encode_command<T: Serialize + DeserializeOwned>(
-    format: Format,
-    command: &T,
-    out: &mut Vec<u8>,
-) -> Result<(), EncodeError> {
-    match format {
-        Format::Cbor => encode_cbor_command(command, out),
-        Format::MessagePack => append_verified(command, out, |out, expected| {
-            let start = out.len();
-            rmp_serde::encode::write::<dyn io::Write, T>(out, command)
-                .map_err(EncodeError::from)?;
-
-            let decoded = rmp_serde::from_slice(&out[start..])
-                .map_err(|error| EncodeError::Unreadable(error.into()))?;
-            expected.verify(&decoded)
-        })
-        .map_err(|error| *error),
-    }
-}
-
-/// [`encode_command`] without the code for format 1.
-pub(crate) fn encode_cbor_command<T: Serialize + DeserializeOwned>(
     command: &T,
     out: &mut Vec<u8>,
 ) -> Result<(), EncodeError> {
     encode_noting_buffers(command, out).map(drop).map_err(|error| *error)
 }
 
-/// [`encode_cbor_command`], which also returns whether serde decodes a part of the command by its
+/// [`encode_command`], which also returns whether serde decodes a part of the command by its
 /// content instead of its type.
 #[cfg_attr(not(debug_assertions), inline(always))]
 pub(crate) fn encode_noting_buffers<T: Serialize + DeserializeOwned>(
     command: &T,
     out: &mut Vec<u8>,
 ) -> Result<bool, Box<EncodeError>> {
-    let mut has_buffered = false;
-    append_verified(command, out, |out, expected| {
-        out.extend_from_slice(&[COMMAND_MARKER, Format::Cbor.number()]);
-        let start = out.len();
-        encode(command, &mut Output(&mut *out))?;
+    let start = out.len();
+    let result = append_verified(command, out);
+    if result.is_err() {
+        out.truncate(start);
+    }
+    result
+}
 
-        let body = &out[start..];
-        let mut exact = Exact::new(body);
-        match T::deserialize(&mut exact) {
-            // A move would stall: its wide loads wait for the narrow stores of the fields.
-            Ok(ref decoded) if exact.is_complete() => expected.verify(decoded),
-            _ => verify_generally(body, expected).map(|buffered| has_buffered = buffered),
-        }
-    })?;
-    Ok(has_buffered)
+#[cfg_attr(not(debug_assertions), inline(always))]
+fn append_verified<T: Serialize + DeserializeOwned>(
+    command: &T,
+    out: &mut Vec<u8>,
+) -> Result<bool, Box<EncodeError>> {
+    let expected = Expected::of(command)?;
+
+    out.extend_from_slice(&[COMMAND_MARKER, Format::Cbor.number()]);
+    let start = out.len();
+    encode(command, &mut Output(&mut *out))?;
+
+    let body = &out[start..];
+    let mut exact = Exact::new(body);
+    match T::deserialize(&mut exact) {
+        // A move would stall: its wide loads wait for the narrow stores of the fields.
+        Ok(ref decoded) if exact.is_complete() => expected.verify(decoded).map(|()| false),
+        _ => verify_generally(body, expected),
+    }
 }
 
 /// Returns whether serde has buffered a part of the value.
@@ -204,17 +194,10 @@ fn decode_message_pack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Box<Decod
     rmp_serde::from_slice(bytes).map_err(|error| Box::new(error.into()))
 }
 
-/// Writes `value` without a prefix, in many small writes: `out` should be buffered. Does not flush,
-/// and does not verify the round trip.
-pub(crate) fn write_value(
-    format: Format,
-    value: &dyn Source,
-    mut out: impl io::Write,
-) -> Result<(), EncodeError> {
-    match format {
-        Format::MessagePack => value.write_message_pack(&mut out, 0),
-        Format::Cbor => value.encode(Encoder::new(&mut Output(out))).map_err(|error| *error),
-    }
+/// Writes `value` in format 2 without a prefix, in many small writes: `out` should be buffered. Does
+/// not flush, and does not verify the round trip.
+pub(crate) fn write_value(value: &dyn Source, out: impl io::Write) -> Result<(), EncodeError> {
+    value.encode(Encoder::new(&mut Output(out))).map_err(|error| *error)
 }
 
 /// Reads exactly one value. In format 2, a stored field that its type does not know is an error,
@@ -269,31 +252,20 @@ struct Expected<T> {
 }
 
 impl<T: Serialize> Expected<T> {
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn of(command: &T) -> Result<Expected<T>, EncodeError> {
+        Ok(Expected {
+            fingerprint: fingerprint(command)?,
+            discriminant: mem::discriminant(command),
+        })
+    }
+
     #[inline]
     fn verify(self, decoded: &T) -> Result<(), Box<EncodeError>> {
         let is_same = mem::discriminant(decoded) == self.discriminant
             && fingerprint(decoded)? == self.fingerprint;
         if is_same { Ok(()) } else { Err(EncodeError::Altered.into()) }
     }
-}
-
-/// `append` encodes the command, and verifies what it decodes from the result.
-#[cfg_attr(not(debug_assertions), inline(always))]
-fn append_verified<T: Serialize>(
-    command: &T,
-    out: &mut Vec<u8>,
-    append: impl FnOnce(&mut Vec<u8>, Expected<T>) -> Result<(), Box<EncodeError>>,
-) -> Result<(), Box<EncodeError>> {
-    // This comes first because it enforces the nesting limit for format 1 too.
-    let expected =
-        Expected { fingerprint: fingerprint(command)?, discriminant: mem::discriminant(command) };
-
-    let start = out.len();
-    let result = append(out, expected);
-    if result.is_err() {
-        out.truncate(start);
-    }
-    result
 }
 
 /// Decodes a command again, with a census. Returns the empty fields that serde dropped from its

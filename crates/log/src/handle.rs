@@ -25,9 +25,9 @@ pub use subscription::{Applied, Subscription};
 
 use crate::apply::executor::{Executor, Replicated};
 use crate::config::settings::Settings;
-use crate::encoding::{Format, encode_command, encode_noting_buffers};
+use crate::encoding::encode_noting_buffers;
 use crate::request::answers::Block;
-use crate::request::error::{Error, RequestError};
+use crate::request::error::Error;
 use crate::request::pending::Pending;
 use crate::request::request_id::{Attempt, RequestId, Tag};
 use crate::request::requests::Proposal;
@@ -216,7 +216,7 @@ impl<S: Replicated> Log<S> {
     }
 
     /// Like [`submit`](Log::submit), but a command with this id is executed only once. After a
-    /// [transient](RequestError::is_transient) error, submit the same command with the same id
+    /// [transient](crate::RequestError::is_transient) error, submit the same command with the same id
     /// again, at any replica: it gets the first answer. [`ANSWERS`](crate::State::ANSWERS) says how long ids are
     /// kept.
     pub fn submit_once(&self, id: &RequestId, command: S::Command) -> Request<S::Answer> {
@@ -233,9 +233,6 @@ impl<S: Replicated> Log<S> {
                     "expected a client name of 1 to {most} bytes in the request id, found {found}"
                 );
                 reply.reject(Error::Refused(why), meters);
-            }
-            Some(_) if self.0.0.format() != Format::Cbor => {
-                reply.reject(RequestError::Busy, meters)
             }
             Some(keeping) => {
                 let lifetime = keeping.lifetime.as_millis().try_into().unwrap_or(u64::MAX);
@@ -270,20 +267,12 @@ impl<S: Replicated> Log<S> {
         bytes: &mut Vec<u8>,
     ) -> Option<Proposal<S::Answer>> {
         bytes.clear();
-        let format = self.0.0.format();
         if let Some(stamp) = self.0.0.stamp() {
             stamp::write(stamp, bytes);
         }
-        let is_buffered = match format {
-            Format::Cbor => encode_noting_buffers(command, bytes),
-            Format::MessagePack => {
-                encode_command(format, command, bytes).map(|()| false).map_err(Box::new)
-            }
-        };
+        let is_buffered = encode_noting_buffers(command, bytes);
         if let Err(error) = &is_buffered {
-            let until =
-                if format == Format::MessagePack { " until all replicas are upgraded" } else { "" };
-            let why = format!("the command cannot be stored{until}: {error}");
+            let why = format!("the command cannot be stored: {error}");
             reply.reject(Error::Refused(why), &self.0.0.settings.meters);
             return None;
         }

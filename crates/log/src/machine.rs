@@ -57,7 +57,6 @@ pub trait SnapshotReader: Any + Send {
 
     /// Why the bytes so far could not be stored, whether or not they are valid. `is_complete`: no
     /// more follow.
-    #[doc(hidden)]
     fn storage_failure(&mut self, _is_complete: bool) -> Option<String> {
         None
     }

@@ -1,7 +1,7 @@
 //! What `heardof-runtime` shares with the handle of a log, for example
 //! `let (sender, pending) = channel()`. No stable API.
 
-use crate::encoding::{decode_command, encode_cbor_command};
+use crate::encoding::{decode_command, encode_command};
 use crate::platform::environment;
 use crate::{Error, Pending};
 use serde::{Serialize, de::DeserializeOwned};
@@ -31,7 +31,7 @@ pub fn refused_for_now(why: impl std::fmt::Display) -> Error {
 
 /// Appends a value in format 2, and verifies that it is read back unchanged.
 pub fn encode<T: Serialize + DeserializeOwned>(value: &T, out: &mut Vec<u8>) -> Result<(), Error> {
-    encode_cbor_command(value, out)
+    encode_command(value, out)
         .map_err(|error| Error::Refused(format!("the value cannot be stored: {error}")))
 }
 

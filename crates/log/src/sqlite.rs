@@ -48,7 +48,7 @@ use crate::{Answers, Commit, DiskSnapshot, DiskState, Entry, StorageError, ViewO
 use binding::{Access, Handle};
 use files::Directory;
 use inputs::Inputs;
-use rules::{Edition, Rules};
+use rules::Rules;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use session::Session;
@@ -180,30 +180,6 @@ impl<T: Tables> Sqlite<T> {
         Ok(database)
     }
 
-    fn execute(
-        &mut self,
-        command: T::Command,
-        entry: Entry,
-        stamp: Option<u64>,
-        seed: Option<[u64; 2]>,
-    ) -> Result<T::Answer, StorageError> {
-        let rules = Rules::of(stamp, self.stamp)?;
-        let now = (entry.time.as_millis() as u64).saturating_sub_signed(self.clock_offset);
-        let inputs =
-            Inputs { time: Duration::from_millis(now), seed: seed.filter(|_| rules.is_seeded()) };
-        let execute = move |handle: &dyn Handle| {
-            let answer = T::execute(connection::<T::Driver>(handle), command.clone(), &entry);
-            Ok(Box::new(answer.map_err(T::Driver::error)?) as _)
-        };
-
-        Ok(match self.connection.session.apply(inputs, rules, Box::new(execute))? {
-            Ok(answer) => {
-                *(answer as Box<dyn Any>).downcast().expect("it is the answer of this command")
-            }
-            Err(rejection) => rejection.into(),
-        })
-    }
-
     /// No batch is open.
     fn vacuum(&mut self) -> Result<(), StorageError> {
         let path = self.directory.database();
@@ -251,42 +227,30 @@ impl<T: Tables> DiskState for Sqlite<T> {
     }
 
     fn apply(&mut self, command: T::Command, entry: &Entry) -> Result<T::Answer, StorageError> {
-        self.apply_stamped(command, entry, Some(self.stamp))
+        // A caller that knows no stamps, such as a state around this one, gets this program's rules.
+        let entry = *entry;
+        let stamp = entry.stamping.map_or(Some(self.stamp), |stamping| stamping.stamp);
+        let seed = entry.stamping.map(|stamping| stamping.seed);
+
+        let rules = Rules::of(stamp, self.stamp)?;
+        let now = (entry.time.as_millis() as u64).saturating_sub_signed(self.clock_offset);
+        let inputs =
+            Inputs { time: Duration::from_millis(now), seed: seed.filter(|_| rules.is_seeded()) };
+        let execute = move |handle: &dyn Handle| {
+            let answer = T::execute(connection::<T::Driver>(handle), command.clone(), &entry);
+            Ok(Box::new(answer.map_err(T::Driver::error)?) as _)
+        };
+
+        Ok(match self.connection.session.apply(inputs, rules, Box::new(execute))? {
+            Ok(answer) => {
+                *(answer as Box<dyn Any>).downcast().expect("it is the answer of this command")
+            }
+            Err(rejection) => rejection.into(),
+        })
     }
 
     fn stamp(&self) -> Option<u64> {
         Some(self.stamp)
-    }
-
-    fn earlier_stamp(&self) -> Option<u64> {
-        Some(Edition::Unaudited.put_into(self.stamp))
-    }
-
-    fn stamp_for_0_1_5(&self) -> Option<u64> {
-        Some(Edition::Replayed.put_into(self.stamp))
-    }
-
-    fn stamp_for_0_1_6(&self) -> Option<u64> {
-        Some(Edition::Seeded.put_into(self.stamp))
-    }
-
-    fn apply_stamped(
-        &mut self,
-        command: T::Command,
-        entry: &Entry,
-        stamp: Option<u64>,
-    ) -> Result<T::Answer, StorageError> {
-        self.execute(command, *entry, stamp, None)
-    }
-
-    fn apply_seeded(
-        &mut self,
-        command: T::Command,
-        entry: &Entry,
-        stamp: Option<u64>,
-        seed: [u64; 2],
-    ) -> Result<T::Answer, StorageError> {
-        self.execute(command, *entry, stamp, Some(seed))
     }
 
     fn commit(&mut self, commit: &Commit) -> Result<(), StorageError> {

@@ -9,7 +9,7 @@ pub(crate) mod group;
 pub(crate) mod stamp;
 
 use crate::encoding::Layout;
-use crate::encoding::{decode_command, encode_cbor_command};
+use crate::encoding::{decode_command, encode_command};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::fmt;
@@ -58,12 +58,43 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
 
 /// The metadata of a command in the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub struct Entry {
     /// The log's clock when the leader proposed the command, since 1970. It never decreases, and is
     /// the same on all replicas. It does not follow wall clocks that are set while the log runs.
     pub time: Duration,
     /// The [version](State::VERSION) as which the command was proposed.
     pub version: u16,
+    /// `None` unless the state has [stamps](crate::DiskState::stamp).
+    pub(crate) stamping: Option<Stamping>,
+}
+
+/// What a state with stamps learns about a command.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Stamping {
+    /// `None` if the command was stored without one.
+    pub(crate) stamp: Option<u64>,
+    /// For random numbers. It is equal on all replicas, and differs between commands.
+    pub(crate) seed: [u64; 2],
+}
+
+impl Entry {
+    /// For a test that calls `apply` without a log.
+    pub const fn new(time: Duration, version: u16) -> Entry {
+        Entry { time, version, stamping: None }
+    }
+
+    /// This entry as the log passes it to a state with [stamps](crate::DiskState::stamp). SQLite
+    /// derives the random numbers of the command from `seed`.
+    #[must_use]
+    pub const fn stamped(self, stamp: Option<u64>, seed: [u64; 2]) -> Entry {
+        Entry { stamping: Some(Stamping { stamp, seed }), ..self }
+    }
+
+    /// The [stamp](crate::DiskState::stamp) of the replica that has proposed the command.
+    pub fn stamp(&self) -> Option<u64> {
+        self.stamping?.stamp
+    }
 }
 
 /// Whether the log keeps the answers of commands with a [request id](crate::RequestId), and how
@@ -102,7 +133,7 @@ impl<A: Serialize + DeserializeOwned> Answers<A> {
     pub const fn kept_for(lifetime: Duration) -> Answers<A> {
         let encode = |answer: &A| {
             let mut bytes = vec![];
-            encode_cbor_command(answer, &mut bytes).ok().map(|()| bytes)
+            encode_command(answer, &mut bytes).ok().map(|()| bytes)
         };
         let decode = |bytes: &[u8]| decode_command(bytes, &[], &mut |_| ()).ok();
         Answers(Some(Keeping { lifetime, encode, decode }), Answers::COMPARED.1)

@@ -29,7 +29,7 @@ fn the_date_functions_equal_those_of_sqlite() {
         "strftime('%w', @)",
         "strftime('', @)",
     ];
-    let mut random = heardof_log::testing::random(0);
+    let mut random = heardof_log::testing::Random::new(0);
     let plain = Connection::open_in_memory().unwrap();
     let (_directory, mut database) = open();
 

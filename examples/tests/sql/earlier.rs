@@ -1,7 +1,7 @@
 //! The data of the example of release 0.1.2. Its one replica counted 20 sales, wrote a backup,
 //! counted 10 more, and was killed.
 
-use super::{ENTRY, Scripts};
+use super::{ENTRY, Scripts, stamped};
 use crate::database::Database;
 use crate::http::PATIENCE;
 use crate::tables::{self, Answer, Command};
@@ -36,15 +36,12 @@ fn the_database_journal_and_backup_of_0_1_2_open() {
         // The earlier example has acknowledged such commands.
         let directory = sample.join(name).join("sqlite");
         for script in ["SELECT date()", "try SELECT random()", "CREATE TEMP TABLE t (a)"] {
-            let result = Sqlite::<Scripts>::open(&directory).unwrap().apply_stamped(
-                script.into(),
-                &ENTRY,
-                None,
-            );
+            let result =
+                Sqlite::<Scripts>::open(&directory).unwrap().apply(script.into(), &stamped(None));
             assert!(result.unwrap_err().to_string().contains("IS_UPGRADE_COMPLETE"), "{script}");
 
             let mut upgraded = Sqlite::<Scripts<true>>::open(&directory).unwrap();
-            assert!(upgraded.apply_stamped(script.into(), &ENTRY, None).is_ok(), "{script}");
+            assert!(upgraded.apply(script.into(), &stamped(None)).is_ok(), "{script}");
             drop(upgraded);
 
             // It cannot have executed a command with a stamp.

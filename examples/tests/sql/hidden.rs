@@ -72,7 +72,7 @@ fn the_schema_can_fill_an_r_tree() {
     let directory = tempfile::tempdir().unwrap();
     let mut database = Sqlite::<Boxes>::open(directory.path()).unwrap();
     let script = "INSERT INTO r VALUES (2, 2, 3) | SELEC";
-    database.apply_stamped(script.into(), &super::ENTRY, None).unwrap().unwrap_err();
+    database.apply(script.into(), &super::stamped(None)).unwrap().unwrap_err();
     assert_eq!(run(&database.connection, "SELECT id FROM r").unwrap(), "1");
 }
 

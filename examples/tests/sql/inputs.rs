@@ -30,9 +30,9 @@ fn commands_get_the_time_and_random_numbers_only_under_the_latest_rules() {
         assert_eq!(apply(&mut database, script).as_deref(), Ok(output), "{script}");
     }
 
-    let entry = Entry { time: Duration::from_millis(1_000_000_000_057), ..ENTRY };
+    let entry = Entry::new(Duration::from_millis(1_000_000_000_057), 1);
     let script = "SELECT strftime('%f', 'now')".into();
-    let answer = database.apply_seeded(script, &entry, database.stamp(), [0, 0]).unwrap();
+    let answer = database.apply(script, &entry.stamped(database.stamp(), [0, 0])).unwrap();
     assert_eq!(answer.as_deref(), Ok("40.057"));
 }
 

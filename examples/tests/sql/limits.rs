@@ -1,6 +1,6 @@
 //! Commands and reads that would never end. The limit of these tests is a million steps.
 
-use super::{Database, ENTRY, apply, apply_unstamped, commit, dump, open, run};
+use super::{Database, apply, apply_unstamped, commit, dump, open, run, stamped};
 use crate::http::PATIENCE;
 use heardof_log::{Config, DiskState, Log, OnDisk};
 use rusqlite::ffi::SQLITE_INTERRUPT;
@@ -38,7 +38,7 @@ fn an_endless_command_is_rejected_and_takes_no_other_with_it() {
         &format!("PRAGMA foreign_keys = OFF | {ENDLESS}"),
         "forever SELECT 1",
     ] {
-        let answer = database.apply_stamped(format!("DELETE FROM t0 | {script}"), &ENTRY, stamp);
+        let answer = database.apply(format!("DELETE FROM t0 | {script}"), &stamped(stamp));
         let rejection = answer.unwrap().unwrap_err();
         assert_eq!(rejection.code, SQLITE_INTERRUPT, "{script}");
         assert!(rejection.message.contains("more than 100000 steps"), "{rejection}");
@@ -61,10 +61,10 @@ fn the_limit_is_at_the_same_step_whatever_the_connection_has_done() {
     let stamp = Some(tight_stamp(&kept));
     let mut is_accepted = |script: String| {
         run(&kept.connection, "SELECT count(*) FROM f").ok();
-        let answer = kept.apply_stamped(script.clone(), &ENTRY, stamp).unwrap();
+        let answer = kept.apply(script.clone(), &stamped(stamp)).unwrap();
 
         let mut database = Database::open(directory.path()).unwrap();
-        assert_eq!(database.apply_stamped(script, &ENTRY, stamp).unwrap(), answer);
+        assert_eq!(database.apply(script, &stamped(stamp)).unwrap(), answer);
         commit(&mut database).unwrap();
         !answer.is_err_and(|rejection| rejection.code == SQLITE_INTERRUPT)
     };
@@ -83,16 +83,13 @@ fn another_build_of_sqlite_agrees_or_stops() {
     let outcome = |script: &str| {
         let (_directory, mut database) = open();
         let stamp = tight_stamp(&database) ^ OTHER_BUILD;
-        database.apply_stamped(script.into(), &ENTRY, Some(stamp)).map_err(|it| it.to_string())
+        database.apply(script.into(), &stamped(Some(stamp))).map_err(|it| it.to_string())
     };
     let (_directory, mut proposer) = open();
     let stamp = Some(tight_stamp(&proposer));
 
     for script in [ENDLESS, &count_to(500)] {
-        assert_eq!(
-            outcome(script),
-            Ok(proposer.apply_stamped(script.into(), &ENTRY, stamp).unwrap())
-        );
+        assert_eq!(outcome(script), Ok(proposer.apply(script.into(), &stamped(stamp)).unwrap()));
     }
     for rows in [4000, 8000] {
         assert!(outcome(&count_to(rows)).unwrap_err().contains("another build of SQLite"));

@@ -100,7 +100,7 @@ fn text(answer: Result<String, Rejection>) -> Result<String, String> {
 
 /// Two copies commit, read, restart and install snapshots at different moments.
 fn compare_copies(seed: u64, commands: usize) {
-    let mut random = heardof_log::testing::random(seed);
+    let mut random = heardof_log::testing::Random::new(seed);
     let mut plain = Plain::new();
     let mut copies = [open(), open()];
 
@@ -190,7 +190,7 @@ fn compare_replicas(seed: u64, commands: usize) {
     };
 
     let mut servers = Servers((0..3).map(spawn).collect());
-    let mut random = heardof_log::testing::random(seed);
+    let mut random = heardof_log::testing::Random::new(seed);
     let mut plain = Plain::new();
     let mut kills = 0;
     compare(&mut servers, &plain);

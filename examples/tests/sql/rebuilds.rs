@@ -85,7 +85,7 @@ fn compare(seeds: std::ops::Range<u64>) {
     let mut losses = 0;
 
     for seed in seeds.clone() {
-        let mut random = heardof_log::testing::random(seed);
+        let mut random = heardof_log::testing::Random::new(seed);
         let (definitions, setup) = schema(&mut random);
         let [written, documented] = migration(&mut random, &definitions);
         let place = format!("seed {seed}: {setup}\n{written}");
@@ -127,7 +127,7 @@ fn watching_finds_the_losses_that_a_replay_finds() {
 
     let mut losses = 0;
     for seed in 0..setting("SQL_MIGRATIONS", 100) as u64 {
-        let mut random = heardof_log::testing::random(seed);
+        let mut random = heardof_log::testing::Random::new(seed);
         let (definitions, setup) = schema(&mut random);
         let [written, _] = migration(&mut random, &definitions);
         apply(&mut database, &setup).unwrap();

@@ -12,7 +12,7 @@ use heardof_test_support::by_tier;
 
 /// Returns the number of accepted commands.
 fn compare(seed: u64, commands: usize) -> usize {
-    let mut random = heardof_log::testing::random(seed);
+    let mut random = heardof_log::testing::Random::new(seed);
     let (_directory, mut kept) = open();
     let (directory, mut reopened) = open();
     let mut accepted = 0;

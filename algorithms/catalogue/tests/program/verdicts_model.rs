@@ -177,7 +177,7 @@ impl Replica {
     fn review(&mut self) {
         let own = self.own();
         let members = self.members;
-        let facts = Facts { own, now: self.run.now, members, answering: members, may_vouch: true };
+        let facts = Facts { own, now: self.run.now, members, answering: members };
 
         let mut say = |verdict| {
             self.run.said = Some(match verdict {

@@ -1,11 +1,11 @@
 //! The last applied commands, which subscribers read in their own threads.
 
+use super::executor::Execution;
 use crate::injected_bug::{Bug, injected};
 use crate::platform::environment::lock;
 use crate::request::error::{Error, SubscriptionError};
 use crate::request::pending::Pending;
 use crate::request::waiters::Waiters;
-use crate::state::Entry;
 use crate::state::command::{CommandId, HEAD};
 use crate::state::group::MIN_BYTES_PER_COMMAND;
 use crate::strings::Strings;
@@ -31,8 +31,7 @@ pub(crate) fn first_index(slot: u64) -> u64 {
 #[derive(Clone, Copy)]
 pub(crate) struct Label {
     pub(crate) index: u64,
-    pub(crate) entry: Entry,
-    pub(crate) id: CommandId,
+    pub(crate) execution: Execution,
 }
 
 /// What a subscriber finds after its position.
@@ -75,7 +74,7 @@ impl Buffer {
         (0..self.entries.len())
             .rev()
             .filter_map(|k| self.entries.get(k))
-            .find(|(_, label)| label.id == id)
+            .find(|(_, label)| label.execution.id == id)
             .map(|(_, label)| label.index)
     }
 }

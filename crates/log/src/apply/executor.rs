@@ -2,7 +2,7 @@
 
 use super::head::Head;
 use crate::activity::Activity;
-use crate::encoding::{Format, Layout};
+use crate::encoding::Layout;
 use crate::machine::digests::{Digest, DigestJob, StorageDigests};
 use crate::machine::founding::InitialDigest;
 use crate::machine::{Committed, FaultCell};
@@ -15,6 +15,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::any::Any;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// What a [`Log`](crate::Log) replicates: any [`State`](crate::State), or a
 /// [`DiskState`](crate::DiskState) in [`OnDisk`](crate::OnDisk). It cannot be implemented
@@ -41,11 +42,20 @@ pub(crate) enum Failure {
 }
 
 /// A command that is executed.
+#[derive(Clone, Copy)]
 pub(crate) struct Execution {
     pub(crate) id: CommandId,
-    pub(crate) entry: Entry,
+    pub(crate) time: Duration,
+    pub(crate) version: u16,
     /// How many answers this replica had given before.
     pub(crate) answers: u64,
+}
+
+impl Execution {
+    #[inline]
+    pub(crate) fn entry(&self) -> Entry {
+        Entry::new(self.time, self.version)
+    }
 }
 
 /// Owns a state and executes commands on it.
@@ -62,9 +72,9 @@ pub(crate) trait Executor: Sized + Send + 'static {
     /// As [`StateMachine::clock_offset`](crate::StateMachine::clock_offset).
     fn set_clock_offset(&mut self, _offset: i64) {}
 
-    /// The stamps for the commands of this program.
-    fn stamps(_state: &Self::State) -> crate::state::stamp::Stamps {
-        [None; _]
+    /// The stamp for the commands of this program.
+    fn stamp(_state: &Self::State) -> Option<u64> {
+        None
     }
     #[inline]
     fn without_stamp(command: &[u8]) -> &[u8] {
@@ -127,10 +137,10 @@ pub(crate) trait Executor: Sized + Send + 'static {
     fn storage_digests(&self) -> Option<StorageDigests> {
         None
     }
-    fn writer(&self, head: Head, format: Format, fault: FaultCell) -> SnapshotWriter;
+    fn writer(&self, head: Head, fault: FaultCell) -> SnapshotWriter;
     fn reader(&self) -> Box<dyn SnapshotReader>;
     /// Takes the state that such a reader has read, in which the slots before `slot` are applied.
-    fn install(&mut self, reader: Box<dyn Any>, slot: u64) -> Result<(Head, Format), StateFault>;
+    fn install(&mut self, reader: Box<dyn Any>, slot: u64) -> Result<Head, StateFault>;
     /// The same for a state in memory, if it can be read and its head is wanted.
     fn install_if(&mut self, _: Box<dyn Any>, _is_wanted: &dyn Fn(&Head) -> bool) -> Option<Head> {
         None

@@ -2,12 +2,10 @@
 //! whatever a later program passes to `open`. A [file](crate::note::founding) has it.
 //!
 //! A state on disk is synced instead of copied. A replica does this before it votes in a new log or
-//! applies slot 0. A directory of an earlier release gets the file at its first replay; those
-//! releases ignore it.
+//! applies slot 0. A directory without the file gets it at its first replay.
 
 use super::executor::Executor;
 use super::head::Head;
-use crate::encoding::Format;
 use crate::events::EventSink;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::founding::{FoundingReport, ignored_initial_state};
@@ -99,7 +97,7 @@ impl Founding {
         if executor.committed().is_none() {
             let length = body.len();
             let fault = FaultCell::default();
-            let write = executor.writer(Head::default(), Format::Cbor, fault.clone());
+            let write = executor.writer(Head::default(), fault.clone());
             let is_whole = write(&mut |bytes| {
                 body.extend_from_slice(bytes);
                 true

@@ -30,8 +30,7 @@ pub(crate) struct Head {
     /// `None` until the log has a tag 2.
     #[serde(rename = "requests 2", default, skip_serializing_if = "Option::is_none")]
     pub(crate) horizon: Option<Horizon>,
-    /// No executed command has a greater index. Earlier releases refuse it, so until the formats are
-    /// final only a replica that keeps entries for subscriptions stores it.
+    /// No executed command has a greater index. Releases up to 0.1.7 may have left it out.
     #[serde(rename = "index 1", default, skip_serializing_if = "Option::is_none")]
     pub(crate) last_index: Option<u64>,
     /// While the machine runs, its lineage has this.

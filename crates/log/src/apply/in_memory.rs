@@ -5,7 +5,7 @@ use super::executor::{Executable, Execution, Executor, Failure, Replicated, chec
 use super::head::Head;
 use super::snapshot::Snapshot;
 use crate::activity::Activity;
-use crate::encoding::{Format, Layout, with_command};
+use crate::encoding::{Layout, with_command};
 use crate::machine::FaultCell;
 use crate::machine::digests::{Digest, DigestJob};
 use crate::machine::founding::InitialDigest;
@@ -104,8 +104,8 @@ impl<S: State> Executor for Undo<S> {
         execution: Execution,
         dropped: &mut dyn FnMut(&str),
     ) -> Result<S::Answer, Failure> {
-        self.version = self.version.max(execution.entry.version);
-        match execute(&mut self.state, command, &execution.entry, dropped) {
+        self.version = self.version.max(execution.version);
+        match execute(&mut self.state, command, &execution.entry(), dropped) {
             Ok(answer) => {
                 self.since.push(execution, |out| out.extend_from_slice(command));
                 if self.since.len().is_multiple_of(COMMANDS) || self.since.size() >= BYTES {
@@ -150,7 +150,7 @@ impl<S: State> Executor for Undo<S> {
     fn adopt_initial(&mut self, snapshot: &[u8]) -> Result<(), StateFault> {
         let mut reader = self.reader();
         reader.put(snapshot);
-        let (state, _) = state_of::<S>(Snapshot::from_reader(reader)?.0)?;
+        let (state, _) = state_of::<S>(Snapshot::from_reader(reader)?)?;
 
         if initial_digest(&state) != self.initial_digest() {
             *self = Undo::new(state, &self.env, &self.activity);
@@ -158,9 +158,9 @@ impl<S: State> Executor for Undo<S> {
         Ok(())
     }
 
-    fn writer(&self, head: Head, format: Format, fault: FaultCell) -> SnapshotWriter {
+    fn writer(&self, head: Head, fault: FaultCell) -> SnapshotWriter {
         let state = Box::new(self.state.clone());
-        let writer = self.env.bulky(Snapshot::writer(self.version, head, state, format, fault));
+        let writer = self.env.bulky(Snapshot::writer(self.version, head, state, fault));
         Arc::new(move |take| writer.get()(take))
     }
 
@@ -168,9 +168,8 @@ impl<S: State> Executor for Undo<S> {
         Snapshot::reader(&self.state)
     }
 
-    fn install(&mut self, reader: Box<dyn Any>, _: u64) -> Result<(Head, Format), StateFault> {
-        let (snapshot, format) = Snapshot::from_reader(reader)?;
-        Ok((self.take(snapshot)?, format))
+    fn install(&mut self, reader: Box<dyn Any>, _: u64) -> Result<Head, StateFault> {
+        self.take(Snapshot::from_reader(reader)?)
     }
 
     fn install_if(
@@ -178,7 +177,7 @@ impl<S: State> Executor for Undo<S> {
         reader: Box<dyn Any>,
         is_wanted: &dyn Fn(&Head) -> bool,
     ) -> Option<Head> {
-        let (snapshot, _) = Snapshot::from_reader(reader).ok()?;
+        let snapshot = Snapshot::from_reader(reader).ok()?;
         is_wanted(&snapshot.head).then(|| self.take(snapshot).ok())?
     }
 }
@@ -218,11 +217,11 @@ impl<S: State> Undo<S> {
     fn repeat(&mut self) -> Result<(), StateFault> {
         self.state = self.copy.clone();
         let executed = (0..).map_while(|k| self.since.get(k));
-        for (command, Execution { id, entry, .. }) in
+        for (command, execution) in
             executed.filter(|(_, execution)| !self.revoked.contains(&execution.id))
         {
-            execute(&mut self.state, command, entry, &mut |_| ())
-                .map_err(|_| StateFault::PanicsHere(*id))?;
+            execute(&mut self.state, command, &execution.entry(), &mut |_| ())
+                .map_err(|_| StateFault::PanicsHere(execution.id))?;
         }
         Ok(())
     }
@@ -305,7 +304,7 @@ mod tests {
         let state = Traced { drops: Some(drops) };
         let mut executor = Undo::new(state, &Environment::os(), &Arc::default());
 
-        drop(executor.writer(Head::default(), Format::Cbor, FaultCell::default()));
+        drop(executor.writer(Head::default(), FaultCell::default()));
         drop(executor.digest());
         for _ in 0..2 {
             assert_ne!(dropped.recv(), Ok(thread::current().id()));

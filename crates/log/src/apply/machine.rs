@@ -23,9 +23,8 @@ use crate::deployment::aborted::Aborted;
 use crate::deployment::lineage::{Lineage, Program};
 use crate::deployment::panics::Previewed;
 use crate::deployment::vetting::Vetting;
-use crate::encoding::{DecodeError, Format, command_format, decode_command, encode_cbor_command};
+use crate::encoding::{DecodeError, Format, command_format, decode_command, encode_command};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::programs::TERM_PROTOCOL;
 use crate::machine::{FaultCell, InnerMachine};
 use crate::note::Notes;
 use crate::platform::environment::Environment;
@@ -34,11 +33,11 @@ use crate::request::error::{Error, RequestError};
 use crate::request::questions::View;
 use crate::request::request_id::Tag;
 use crate::request::requests::Requests;
-use crate::state::Entry;
 use crate::state::command::{CommandId, Record, RecordKind};
 use crate::state::digest::{answer_digest, had_positional, pair, words};
 use crate::state::fault::{StateFault, StorageStep};
 use crate::state::group;
+use crate::state::stamp;
 use deployment::Dealings;
 use heardof_lean::{SortedMap, SortedSet};
 use restart::Records;
@@ -171,9 +170,8 @@ impl<S: Replicated> Machine<S> {
         machine
     }
 
-    /// No replica of an earlier release will read the imported state.
+    /// The imported state will be the first snapshot of the log.
     pub(crate) fn begin_import(&mut self) {
-        self.requests.borrow_mut().format = Format::Cbor;
         self.founding.forget_directory();
     }
 
@@ -185,14 +183,15 @@ impl<S: Replicated> Machine<S> {
         time: u64,
     ) -> Result<(), String> {
         let mut bytes = vec![];
-        if let [.., Some(stamp)] = S::Executor::stamps(self.executor.state()) {
-            crate::state::stamp::write(stamp, &mut bytes);
+        if let Some(stamp) = S::Executor::stamp(self.executor.state()) {
+            stamp::write(stamp, &mut bytes);
         }
-        encode_cbor_command(command, &mut bytes).map_err(|error| error.to_string())?;
+        encode_command(command, &mut bytes).map_err(|error| error.to_string())?;
 
         let id = CommandId { incarnation: 0, number };
-        let entry = Entry { time: Duration::from_millis(time), version: S::Executor::VERSION };
-        match self.executor.apply(&bytes, Execution { id, entry, answers: 0 }, &mut |_| ()) {
+        let time = Duration::from_millis(time);
+        let execution = Execution { id, time, version: S::Executor::VERSION, answers: 0 };
+        match self.executor.apply(&bytes, execution, &mut |_| ()) {
             Ok(_) => Ok(()),
             Err(Failure::Panicked(message)) => Err(format!("it has panicked: {message}")),
             Err(Failure::Fault(fault)) => Err(fault.to_string()),
@@ -234,7 +233,6 @@ impl<S: Replicated> Machine<S> {
             requests.took_over_as_stranger(skipped);
         }
         requests.clock.set_log_time(self.head.time);
-        requests.has_tag_2 = self.head.horizon.is_some();
         requests.counters.ids = self.head.completed.len() as u64;
     }
 
@@ -344,10 +342,6 @@ impl<S: Replicated> Machine<S> {
     fn begin_horizon(&mut self, tag: &Tag<'_>) {
         let before = if self.is_slot_timed { self.previous_time } else { self.head.time };
         self.head.horizon = Some(Horizon::first(tag, before, self.head.time));
-
-        let mut requests = self.requests.borrow_mut();
-        requests.has_tag_2 = true;
-        requests.format = Format::Cbor;
     }
 
     /// Whether an earlier version of the program has stored this digest for the command. Only the
@@ -374,28 +368,26 @@ impl<S: Replicated> Machine<S> {
         then: impl FnOnce(&Self, Outcome<S>) -> T,
     ) -> Result<T, StateFault> {
         let id = CommandId { incarnation: record.incarnation, number: record.number };
-        let entry = Entry { time: Duration::from_millis(self.head.time), version: record.version };
         let encoded = S::Executor::without_stamp(command);
-        // Such a command proves that all members know format 2, and verdicts.
-        let is_upgraded = || matches!(command_format(encoded), Ok(Format::Cbor));
+        // The log has no verdicts on commands in format 1: a member may not have known verdicts.
+        let needs_verdict = || matches!(command_format(encoded), Ok(Format::Cbor));
         let answers = {
             let mut requests = self.requests.borrow_mut();
-            if requests.format != Format::Cbor && is_upgraded() {
-                requests.format = Format::Cbor;
-            }
             requests.counters.commands += 1;
             requests.answers
         };
         if self.has_exceptions {
-            if let Some(error) = self.leave_out(id, is_upgraded()) {
+            if let Some(error) = self.leave_out(id, needs_verdict()) {
                 return Ok(then(self, Err(error.into())));
             }
             self.begin_carefully()?;
         }
 
+        let time = Duration::from_millis(self.head.time);
+        let execution = Execution { id, time, version: record.version, answers };
         self.activity.enter_command(self.index);
         let mut report = |field: &str| self.warnings.unknown_field(field);
-        match self.executor.apply(command, Execution { id, entry, answers }, &mut report) {
+        match self.executor.apply(command, execution, &mut report) {
             Ok(answer) => {
                 self.note_finished()?;
                 self.last_command = self.index;
@@ -408,7 +400,7 @@ impl<S: Replicated> Machine<S> {
                     self.end_exception(id);
                 }
                 if self.entries.are_kept() {
-                    self.publish(Label { index: self.index, entry, id }, encoded);
+                    self.publish(Label { index: self.index, execution }, encoded);
                 }
                 Ok(then(self, Ok(answer)))
             }
@@ -422,7 +414,7 @@ impl<S: Replicated> Machine<S> {
             Err(Failure::Panicked(message)) => {
                 self.note_finished()?;
                 self.end_carefully();
-                self.note_panic(id, &message, is_upgraded(), Cause::Panic);
+                self.note_panic(id, &message, needs_verdict(), Cause::Panic);
                 Ok(then(self, Err(Error::Panicked(message).into())))
             }
         }
@@ -482,13 +474,5 @@ impl<S: Replicated> Machine<S> {
         let outer = self.activity.enter_read();
         reads(&mut self.requests.borrow_mut(), view);
         self.activity.resume(outer);
-    }
-
-    /// What a snapshot or a commit stores as the index of the last command.
-    fn stored_index(&self) -> Option<u64> {
-        let is_readable = self.lineage.term().is_some()
-            || self.requests.borrow().protocol >= TERM_PROTOCOL
-            || self.entries.are_kept();
-        is_readable.then_some(self.last_command)
     }
 }

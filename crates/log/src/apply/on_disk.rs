@@ -17,16 +17,16 @@ use super::entries::first_index;
 use super::executor::{Executable, Execution, Executor, Failure, Replicated, check_version};
 use super::head::Head;
 use crate::activity::Activity;
-use crate::encoding::{Format, decode_command, read_cbor, write_cbor};
+use crate::encoding::{decode_command, read_cbor, write_cbor};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::{Digest, DigestJob, StorageDigests};
 use crate::machine::founding::InitialDigest;
 use crate::machine::{CHECKPOINT, Committed, FaultCell};
 use crate::platform::environment::{Environment, lock};
-use crate::state::Answers;
 use crate::state::digest::answer_digest;
 use crate::state::disk_state::{Commit, DiskState, OnDisk};
 use crate::state::fault::{StateFault, StorageStep, call};
+use crate::state::{Answers, stamp};
 use crate::{SnapshotReader, SnapshotWriter, TakePiece};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -75,6 +75,8 @@ pub(crate) struct Stored<D> {
     digests: StorageDigests,
     /// Whether the last load has found records.
     has_records: bool,
+    /// Whether the state stamps the commands that it proposes.
+    has_stamp: bool,
     clock_offset: i64,
 }
 
@@ -154,8 +156,8 @@ impl<D: DiskState> Executor for Stored<D> {
     const HAS_STAMPS: bool = true;
     const IS_ON_DISK: bool = true;
 
-    fn stamps(state: &OnDisk<D>) -> crate::state::stamp::Stamps {
-        [state.earlier_stamp(), state.stamp_for_0_1_5(), state.stamp_for_0_1_6(), state.stamp()]
+    fn stamp(state: &OnDisk<D>) -> Option<u64> {
+        state.stamp()
     }
 
     fn new(state: OnDisk<D>, _: &Environment, _: &Arc<Activity>) -> Stored<D> {
@@ -163,6 +165,7 @@ impl<D: DiskState> Executor for Stored<D> {
         let answers = D::ANSWERS.1.map(|_| Digest::new(None, 0));
         Stored {
             scanner: Scanner::default(),
+            has_stamp: state.stamp().is_some(),
             state,
             committed: Committed::default(),
             version: 0,
@@ -208,18 +211,21 @@ impl<D: DiskState> Executor for Stored<D> {
         execution: Execution,
         dropped: &mut dyn FnMut(&str),
     ) -> Result<D::Answer, Failure> {
-        let Execution { id, entry, .. } = execution;
-        let (stamp, bytes) = crate::state::stamp::split(bytes);
+        let Execution { id, version, .. } = execution;
+        let (stamp, bytes) = stamp::split(bytes);
         let command = decode_command(bytes, D::RETIRED_FIELDS, dropped);
-        let command = command.map_err(|error| {
-            Failure::Fault(StateFault::Command { version: entry.version, error })
-        })?;
+        let command =
+            command.map_err(|error| Failure::Fault(StateFault::Command { version, error }))?;
         self.committed.open_bytes += bytes.len();
-        self.version = self.version.max(entry.version);
+        self.version = self.version.max(version);
+
+        let mut entry = execution.entry();
+        if stamp.is_some() || self.has_stamp {
+            entry = entry.stamped(stamp, [id.incarnation, id.number]);
+        }
         let apply = || {
-            let seed = [id.incarnation, id.number];
             self.state.0.set_clock_offset(self.clock_offset);
-            let answer = self.state.0.apply_seeded(command, &entry, stamp, seed)?;
+            let answer = self.state.0.apply(command, &entry)?;
             self.committed.is_batch_full = self.state.is_batch_full();
             Ok(answer)
         };
@@ -269,7 +275,7 @@ impl<D: DiskState> Executor for Stored<D> {
         Some(StorageDigests { answers, ..self.digests })
     }
 
-    fn writer(&self, _: Head, _: Format, fault: FaultCell) -> SnapshotWriter {
+    fn writer(&self, _: Head, fault: FaultCell) -> SnapshotWriter {
         let snapshot = call(StorageStep::Snapshot, || self.state.snapshot())
             .map_err(|error| fault.set(error))
             .ok()
@@ -291,7 +297,7 @@ impl<D: DiskState> Executor for Stored<D> {
         })
     }
 
-    fn install(&mut self, reader: Box<dyn Any>, slot: u64) -> Result<(Head, Format), StateFault> {
+    fn install(&mut self, reader: Box<dyn Any>, slot: u64) -> Result<Head, StateFault> {
         let mut receiving =
             *reader.downcast::<Receiving<D>>().map_err(|_| StateFault::UnknownSnapshotFormat)?;
         receiving.flush();
@@ -310,7 +316,7 @@ impl<D: DiskState> Executor for Stored<D> {
         let head = self.load()?;
         let found = self.committed.slot;
         if found == slot {
-            Ok((head, Format::Cbor))
+            Ok(head)
         } else {
             Err(StateFault::WrongSnapshot { found, expected: slot })
         }

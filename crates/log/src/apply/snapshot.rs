@@ -68,22 +68,17 @@ pub(crate) struct Snapshot {
     pub(crate) state: Box<dyn AnyState>,
 }
 
-/// A snapshot, and the format in which it was stored.
-pub(crate) type Decoded = Result<(Snapshot, Format), StateFault>;
+pub(crate) type Decoded = Result<Snapshot, StateFault>;
 
 impl Snapshot {
     pub(crate) fn writer(
         version: u16,
         head: Head,
         state: Box<dyn AnyState>,
-        format: Format,
         fault: FaultCell,
     ) -> SnapshotWriter {
-        let mut snapshot = Snapshot { version, head, state };
-        snapshot.head.last_index.take_if(|_| format == Format::MessagePack);
-        Arc::new(move |take| {
-            snapshot.write(format, take).map_err(|error| fault.set(error)) == Ok(true)
-        })
+        let snapshot = Snapshot { version, head, state };
+        Arc::new(move |take| snapshot.write(take).map_err(|error| fault.set(error)) == Ok(true))
     }
 
     /// A reader for snapshots with a state of the same type.
@@ -98,22 +93,21 @@ impl Snapshot {
 
     /// Hands it on in pieces, and returns whether all were taken. The pieces are decoded again
     /// meanwhile: a snapshot replaces the commands, so it must hold the same state.
-    fn write(&self, format: Format, take: &mut TakePiece<'_>) -> Result<bool, StateFault> {
+    fn write(&self, take: &mut TakePiece<'_>) -> Result<bool, StateFault> {
         let write = || {
             let mut pieces = Pieces { take, is_wanted: true, check: Reading::new(&*self.state) };
             let mut out = io::BufWriter::with_capacity(PIECE, &mut pieces);
             // `Pieces` fails only if the snapshot is no longer wanted, which it records.
-            let _ = out.write_all(&[&MAGIC[..], &[b'0' + format.number()]].concat());
+            let _ = out.write_all(&[&MAGIC[..], &[b'0' + Format::Cbor.number()]].concat());
             let values: [&dyn Source; _] = [&self.version, &self.head, &*self.state];
-            let written = write_value(format, &Record { names: &FIELDS, values }, &mut out);
+            let written = write_value(&Record { names: &FIELDS, values }, &mut out);
             let _ = out.flush();
             drop(out);
             if !pieces.is_wanted {
                 return Ok(false);
             }
             written.map_err(StateFault::Unserializable)?;
-            let (read, _) =
-                pieces.check.end().map_err(|fault| StateFault::Unreadable(fault.into()))?;
+            let read = pieces.check.end().map_err(|fault| StateFault::Unreadable(fault.into()))?;
             let [own, read] = [self, &read]
                 .map(|snapshot| snapshot.state.fingerprint().map_err(StateFault::Unserializable));
             if own? == read? { Ok(true) } else { Err(StateFault::Altered) }
@@ -146,7 +140,7 @@ impl Snapshot {
         };
 
         if bytes.fill_buf().is_ok_and(<[u8]>::is_empty) {
-            Ok((Snapshot { version, head, state }, format))
+            Ok(Snapshot { version, head, state })
         } else {
             Err(StateFault::SnapshotTooLong)
         }

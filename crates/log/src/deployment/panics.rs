@@ -22,8 +22,6 @@ use inquiry::Inquiries;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// The first [protocol](crate::cluster::PROTOCOL) with [`Verdict::Vouch`].
-pub(crate) const VOUCH_PROTOCOL: u32 = 7;
 /// A replica is not ready while one verdict takes longer than so many milliseconds.
 const MAX_BRIEF_WAIT: u64 = 3000;
 /// The same while a run may have answered the command: then the replica may have to stop.

@@ -8,8 +8,6 @@
 //!   stopped 1 CHECKSUM
 //!   INDEX PROGRAM MEMBERS ANSWERS DIGEST FIELDS WAY_BACK|-
 //! ```
-//!
-//! Earlier releases ignore both. They stay true for them, because a position has only one state.
 
 use crate::machine::digests::Digest;
 use crate::note::{LogNote, Notes};

@@ -2,7 +2,7 @@
 //! inside an untagged enum.
 
 use super::shapes::{samples, unknown_length, values};
-use super::{DecodeError, decode_command, encode_cbor_command, read_cbor, write_cbor};
+use super::{DecodeError, decode_command, encode_command, read_cbor, write_cbor};
 use proptest::prelude::*;
 use serde::{Serialize, de::DeserializeOwned};
 use std::collections::BTreeMap;
@@ -43,7 +43,7 @@ fn as_command<B: Value>(
     retired: &[&str],
 ) -> Result<(String, Vec<String>), DecodeError> {
     let (mut bytes, mut dropped) = (vec![], vec![]);
-    encode_cbor_command(old, &mut bytes).unwrap();
+    encode_command(old, &mut bytes).unwrap();
     let new: B = decode_command(&bytes, retired, &mut |name| dropped.push(name.to_owned()))?;
     Ok((format!("{new:?}"), dropped))
 }

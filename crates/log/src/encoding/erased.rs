@@ -4,12 +4,11 @@
 use super::Format;
 use super::decoder::Decoder;
 use super::encoder::{self, Encoder, Sink};
-use super::error::{DecodeError, EncodeError};
-use super::fingerprint::fingerprint_at;
+use super::error::DecodeError;
 use super::input::{self, Reader};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use std::io::{Read, Write};
+use std::io::Read;
 
 /// An array in MessagePack begins with this byte plus its length, if that is below 16.
 const SHORT_ARRAY: u8 = 0x90;
@@ -17,8 +16,6 @@ const SHORT_ARRAY: u8 = 0x90;
 /// Any `Serialize`.
 pub(crate) trait Source {
     fn encode(&self, encoder: Encoder<'_, dyn Sink + '_>) -> encoder::Result;
-    /// `depth` is the number of levels around the value.
-    fn write_message_pack(&self, out: &mut dyn Write, depth: usize) -> Result<(), EncodeError>;
 }
 
 /// The place for a value that is read: an `Option` that is `None` before.
@@ -32,12 +29,6 @@ pub(crate) trait Target {
 impl<T: Serialize> Source for T {
     fn encode(&self, encoder: Encoder<'_, dyn Sink + '_>) -> encoder::Result {
         self.serialize(encoder)
-    }
-
-    fn write_message_pack(&self, out: &mut dyn Write, depth: usize) -> Result<(), EncodeError> {
-        // `rmp_serde` limits the nesting only when it reads.
-        fingerprint_at(self, depth)?;
-        Ok(rmp_serde::encode::write(out, self)?)
     }
 }
 
@@ -90,11 +81,6 @@ impl<T, const N: usize> Record<T, N> {
 impl<const N: usize> Source for Record<&dyn Source, N> {
     fn encode(&self, encoder: Encoder<'_, dyn Sink + '_>) -> encoder::Result {
         encoder.record(self.names, |index, encoder| self.values[index].encode(encoder))
-    }
-
-    fn write_message_pack(&self, out: &mut dyn Write, depth: usize) -> Result<(), EncodeError> {
-        out.write_all(&[Self::MESSAGE_PACK_HEAD])?;
-        self.values.into_iter().try_for_each(|value| value.write_message_pack(out, depth + 1))
     }
 }
 

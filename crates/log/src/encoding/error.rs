@@ -130,15 +130,6 @@ impl From<io::Error> for DecodeError {
     }
 }
 
-impl From<rmp_serde::encode::Error> for EncodeError {
-    fn from(error: rmp_serde::encode::Error) -> Self {
-        match error {
-            rmp_serde::encode::Error::InvalidValueWrite(error) => io::Error::from(error).into(),
-            other => Self::Serialize { message: other.to_string() },
-        }
-    }
-}
-
 impl From<rmp_serde::decode::Error> for DecodeError {
     fn from(error: rmp_serde::decode::Error) -> Self {
         use rmp_serde::decode::Error;

@@ -12,15 +12,7 @@ use serde::ser::{self, Serialize};
 /// The digest of `value`. It depends on the names of types, fields and variants, and on the widths
 /// of numbers.
 pub(crate) fn fingerprint<T: Serialize>(value: &T) -> std::result::Result<u64, EncodeError> {
-    fingerprint_at(value, 0)
-}
-
-/// The same for a value inside `depth` levels, which count towards the nesting limit.
-pub(super) fn fingerprint_at<T: Serialize>(
-    value: &T,
-    depth: usize,
-) -> std::result::Result<u64, EncodeError> {
-    value.serialize(Digest { state: PI[0], depth }).map_err(|error| *error)
+    value.serialize(Digest { state: PI[0], depth: 0 }).map_err(|error| *error)
 }
 
 /// Hexadecimal digits of pi.

@@ -1,5 +1,5 @@
-//! Tests of the encoding with unchanged types. For example, `Some(None)` survives format 2 and is
-//! refused in format 1.
+//! Tests of the encoding with unchanged types. For example, `Some(None)` survives format 2 and no
+//! release has stored it in format 1.
 
 use super::shapes::{
     Ambiguous, Blob, BufferedWide, Hazard, Shape, hazard, samples, shape, unknown_length, values,
@@ -36,10 +36,21 @@ values! {
 }
 
 fn command<T: Value>(format: Format, value: &T) -> Result<Vec<u8>, EncodeError> {
+    if format == MessagePack {
+        return stored_in_format_1(value);
+    }
+
     let mut bytes = vec![9];
-    let result = encode_command(format, value, &mut bytes);
+    let result = encode_command(value, &mut bytes);
     assert!(result.is_ok() || bytes == [9], "a refused command leaves the buffer unchanged");
     result.map(|()| bytes.split_off(1))
+}
+
+/// Releases up to 0.1.7 have stored the commands that `rmp_serde` reads back unchanged.
+fn stored_in_format_1<T: Value>(value: &T) -> Result<Vec<u8>, EncodeError> {
+    let bytes = rmp_serde::to_vec(value).map_err(|_| EncodeError::Altered)?;
+    let decoded = rmp_serde::from_slice(&bytes).map_err(|_| EncodeError::Altered)?;
+    Expected::of(value)?.verify(&decoded).map(|()| bytes).map_err(|error| *error)
 }
 
 fn decode<T: Value>(bytes: &[u8]) -> Result<T, DecodeError> {
@@ -47,9 +58,10 @@ fn decode<T: Value>(bytes: &[u8]) -> Result<T, DecodeError> {
 }
 
 fn snapshot<T: Serialize>(format: Format, value: &T) -> Vec<u8> {
-    let mut bytes = vec![];
-    write_value(format, value, &mut bytes).unwrap();
-    bytes
+    match format {
+        MessagePack => rmp_serde::to_vec(value).unwrap(),
+        Cbor => write_cbor(value).unwrap(),
+    }
 }
 
 /// Whether the format accepts the value. If so, it must return the value from a command and from a
@@ -204,10 +216,7 @@ fn stored_bytes_are_stable() {
         command(Cbor, &value).unwrap(),
         b"\xC1\x02\x9F\xA1\x66Struct\xBF\x61x\xCE\xF7\xFF\x64Unit\xCF\x9F\x18\x18\xFF\x81\x20\xF6\xFF"
     );
-    assert_eq!(
-        command(MessagePack, &Plain::Tuple(1, -1)).unwrap(),
-        rmp_serde::to_vec(&Plain::Tuple(1, -1)).unwrap()
-    );
+    assert!(matches!(decode(b"\x81\xA5Tuple\x92\x01\xFF"), Ok(Plain::Tuple(1, -1))));
 }
 
 #[test]
@@ -223,11 +232,13 @@ fn a_record_is_stored_like_a_struct() {
     };
 
     let both = Both { id: 1, tagged: Tagged::A { x: 2 } };
+    let mut written = vec![];
+    let record = Record::<&dyn Source, 2> { names, values: [&both.id, &both.tagged] };
+    write_value(&record, &mut written).unwrap();
+    assert_eq!(written, snapshot(Cbor, &both));
+
     for format in [MessagePack, Cbor] {
-        let mut bytes = vec![];
-        let record = Record::<&dyn Source, 2> { names, values: [&both.id, &both.tagged] };
-        write_value(format, &record, &mut bytes).unwrap();
-        assert_eq!(bytes, snapshot(format, &both));
+        let bytes = snapshot(format, &both);
         assert_eq!(read(format, &bytes), Ok(format!("{both:?}")));
         assert!((0..bytes.len()).all(|length| read(format, &bytes[..length]).is_err()));
     }
@@ -295,7 +306,7 @@ fn commands_lend_their_strings() {
                 .map(|(bytes, text)| Lent(Blob(bytes.into()), text.into()))
         }
     }
-    assert_eq!(encode_command(Cbor, &Lent(Blob(vec![1]), "a".into()), &mut vec![]), Ok(()));
+    assert_eq!(encode_command(&Lent(Blob(vec![1]), "a".into()), &mut vec![]), Ok(()));
 }
 
 #[test]
@@ -331,12 +342,10 @@ fn errors_name_the_damage() {
         assert_eq!(decode::<serde_json::Value>(&huge), Err(DecodeError::Truncated));
         assert_eq!(read_cbor::<serde_json::Value>(&huge[2..], &[]), Err(DecodeError::Truncated));
     }
-    for format in [MessagePack, Cbor] {
-        assert!(matches!(
-            write_value(format, &"text", &mut [0; 2][..]),
-            Err(EncodeError::Io { kind: io::ErrorKind::WriteZero, .. })
-        ));
-    }
+    assert!(matches!(
+        write_value(&"text", &mut [0; 2][..]),
+        Err(EncodeError::Io { kind: io::ErrorKind::WriteZero, .. })
+    ));
 }
 
 #[test]
@@ -347,7 +356,7 @@ fn faulty_implementations_are_errors() {
             serde::ser::SerializeSeq::end(serializer.serialize_seq(Some(1))?)
         }
     }
-    assert_eq!(write_value(Cbor, &Short, vec![]), Err(EncodeError::WrongLength));
+    assert_eq!(write_value(&Short, vec![]), Err(EncodeError::WrongLength));
 
     fn lenient<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<u8, D::Error> {
         Ok(u8::deserialize(deserializer).unwrap_or(0))
@@ -381,10 +390,8 @@ fn the_deepest_values_fit_a_small_stack() {
         let value = (0..count).fold(leaf, |value, _| wrap(value));
         assert!(survives(Cbor, &value));
         let value = wrap(value);
-        for format in [MessagePack, Cbor] {
-            assert_eq!(command(format, &value), Err(EncodeError::TooDeep));
-            assert_eq!(write_value(format, &value, io::sink()), Err(EncodeError::TooDeep));
-        }
+        assert_eq!(command(Cbor, &value), Err(EncodeError::TooDeep));
+        assert_eq!(write_value(&value, io::sink()), Err(EncodeError::TooDeep));
     }
     let test = || {
         check(Plain::Unit, |inner| Plain::Newtype(Box::new(inner)), MAX_DEPTH);

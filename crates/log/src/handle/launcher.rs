@@ -49,8 +49,7 @@ impl Parts {
     fn new<S: Replicated>(env: &Environment, queue: Arc<Queue<S>>, state: S) -> Parts {
         let version = ProposedVersion::new(S::Executor::VERSION, queue.settings.propose_as);
         let requests = Rc::new(RefCell::new(Requests::new(env.system.clone(), version)));
-        let stamps = S::Executor::stamps(&state);
-        let program = Embedding::new(queue.clone(), requests.clone(), env.system.clone(), stamps);
+        let program = Embedding::new(queue.clone(), requests.clone(), env.system.clone());
 
         let machine = {
             let requests = requests.clone();
@@ -89,7 +88,7 @@ impl Launcher {
         state: S,
     ) -> (Launcher, Pending<Log<S>>) {
         let (sender, pending) = Pending::new();
-        let queue = Arc::new(Queue::new(sender, settings.clone()));
+        let queue = Arc::new(Queue::new(sender, settings.clone(), S::Executor::stamp(&state)));
 
         // The handles learn of a stop at once, because storing the state may take seconds.
         let stops = settings.stops.clone();

@@ -6,7 +6,6 @@ use crate::activity::{Hang, Observer};
 use crate::apply::entries::Entries;
 use crate::apply::executor::Executor;
 use crate::config::settings::Settings;
-use crate::encoding::Format;
 use crate::platform::environment::System;
 use crate::request::blocking::may_block;
 use crate::request::claim::Claim;
@@ -15,7 +14,6 @@ use crate::request::pending::{Pending, Sender};
 use crate::request::questions::Question;
 use crate::request::requests::{CatchUp, Proposal, REQUEST_BYTES, Requests};
 use crate::request::waiters::Waiters;
-use crate::state::stamp::{Allowed, Stamps};
 use crate::strings::Strings;
 use crate::{Embedded, Protocol, ReplicaHandle};
 use crate::{Error, Health, Log, Replicated, RequestError};
@@ -23,7 +21,6 @@ use heardof_net::Waker;
 use std::cell::RefCell;
 use std::panic::AssertUnwindSafe;
 use std::rc::Rc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -35,9 +32,8 @@ pub const MAX_QUEUED: usize = 128 << 20;
 const BATCH_BYTES: usize = 16 << 10;
 const STALL_TIMEOUT: Duration = Duration::from_secs(10);
 const STALL_TIMEOUT_WITHOUT_MAJORITY: Duration = Duration::from_secs(1);
-/// How long `open` waits for the cluster to get its identity, and with it format 2, in
-/// milliseconds. It gets none during an upgrade.
-const UPGRADE_TIMEOUT: u64 = 2000;
+/// How long `open` waits for the cluster to settle, in milliseconds.
+const SETTLING_TIMEOUT: u64 = 2000;
 
 /// Encoded commands, each with the channel for its answer.
 type Proposals<S> = Strings<Proposal<<S as Replicated>::Answer>>;
@@ -47,9 +43,7 @@ pub(crate) struct Queue<S: Replicated> {
     waiting: Mutex<Waiting<S>>,
     /// Notified when requests have been executed, or the replica ends.
     has_room: Condvar,
-    /// All members can read format 2.
-    is_upgraded: AtomicBool,
-    stamps: Allowed,
+    stamp: Option<u64>,
     pub(crate) board: Arc<Board>,
     pub(crate) entries: Arc<Entries>,
     /// A handle does not call the callbacks in them, so it stays unwind safe.
@@ -148,7 +142,7 @@ enum Life {
 }
 
 impl<S: Replicated> Queue<S> {
-    pub(crate) fn new(opening: Sender<Log<S>>, settings: Settings) -> Queue<S> {
+    pub(crate) fn new(opening: Sender<Log<S>>, settings: Settings, stamp: Option<u64>) -> Queue<S> {
         let opening = Some(opening);
         let waiting = Waiting {
             commands: Strings::default(),
@@ -166,24 +160,17 @@ impl<S: Replicated> Queue<S> {
         Queue {
             waiting: Mutex::new(waiting),
             has_room: Condvar::new(),
-            is_upgraded: false.into(),
-            stamps: Allowed::default(),
+            stamp,
             board: Arc::default(),
             entries,
             settings,
         }
     }
 
-    /// The format in which commands are proposed.
-    #[inline]
-    pub(crate) fn format(&self) -> Format {
-        if self.is_upgraded.load(Ordering::Relaxed) { Format::Cbor } else { Format::MessagePack }
-    }
-
     /// The stamp with which commands are proposed.
     #[inline]
     pub(crate) fn stamp(&self) -> Option<u64> {
-        if S::Executor::HAS_STAMPS { self.stamps.latest() } else { None }
+        if S::Executor::HAS_STAMPS { self.stamp } else { None }
     }
 
     fn waiting(&self) -> MutexGuard<'_, Waiting<S>> {
@@ -363,8 +350,6 @@ pub(crate) struct Embedding<S: Replicated> {
     opening: Opening,
     /// The replica has forgotten the requests that it had, and they do not know it yet.
     is_forgotten: bool,
-    /// Those of the state, until the queue has them.
-    stamps: Stamps,
     system: Arc<dyn System>,
     latencies: Latencies,
 }
@@ -373,8 +358,8 @@ pub(crate) struct Embedding<S: Replicated> {
 enum Opening {
     Starting,
     /// The replica has been able to answer since this time, but the cluster has no identity, is
-    /// about to switch its ordering, or may be about to allow stamps or a later version.
-    AwaitsUpgrade {
+    /// about to switch its ordering, or may be about to allow a later version.
+    Settling {
         since: u64,
     },
     Done,
@@ -385,7 +370,6 @@ impl<S: Replicated> Embedding<S> {
         queue: Arc<Queue<S>>,
         requests: Rc<RefCell<Requests<S::Answer>>>,
         system: Arc<dyn System>,
-        stamps: Stamps,
     ) -> Embedding<S> {
         if queue.entries.are_kept() {
             let entries = queue.entries.clone();
@@ -400,7 +384,6 @@ impl<S: Replicated> Embedding<S> {
             taken: Strings::default(),
             opening: Opening::Starting,
             is_forgotten: false,
-            stamps,
             system,
         }
     }
@@ -440,17 +423,11 @@ impl<S: Replicated> Embedding<S> {
     fn post_status(&mut self, replica: &dyn ReplicaHandle) {
         let figures = replica.figures();
         let health = replica.health().cloned().unwrap_or_default();
-        let (has_started, is_upgraded) =
-            (figures.takes_part || health.is_serving, health.cluster.is_some());
-        if is_upgraded && self.queue.format() != Format::Cbor {
-            self.queue.is_upgraded.store(true, Ordering::Relaxed);
-            self.requests.borrow_mut().format = Format::Cbor;
-        }
-        let awaits_stamps = S::Executor::HAS_STAMPS && self.offer_stamp(&health);
+        let has_started = figures.takes_part || health.is_serving;
 
         let requests = self.requests.borrow();
         let is_settled =
-            is_upgraded && !health.is_switching && !awaits_stamps && requests.version.is_settled();
+            health.cluster.is_some() && !health.is_switching && requests.version.is_settled();
         let status = Status {
             applied: figures.applied,
             takes_part: figures.takes_part,
@@ -476,23 +453,16 @@ impl<S: Replicated> Embedding<S> {
         }
     }
 
-    /// Lets handles stamp their commands if all members can read that. Returns whether this is
-    /// still to be decided.
-    fn offer_stamp(&mut self, health: &Health) -> bool {
-        matches!(self.stamps, [.., Some(_)])
-            && self.queue.stamps.take(&mut self.stamps, health.protocol, health.formats())
-    }
-
     #[inline]
     fn open(&mut self, is_settled: bool) {
         match self.opening {
             Opening::Done => {}
             Opening::Starting if !is_settled => {
-                self.opening = Opening::AwaitsUpgrade { since: self.system.unix_time() }
+                self.opening = Opening::Settling { since: self.system.unix_time() }
             }
-            Opening::AwaitsUpgrade { since }
-                if !is_settled && self.system.unix_time().abs_diff(since) < UPGRADE_TIMEOUT => {}
-            Opening::Starting | Opening::AwaitsUpgrade { .. } => {
+            Opening::Settling { since }
+                if !is_settled && self.system.unix_time().abs_diff(since) < SETTLING_TIMEOUT => {}
+            Opening::Starting | Opening::Settling { .. } => {
                 self.opening = Opening::Done;
                 let opening = self.queue.waiting().opening.take();
                 // If the caller has stopped waiting, the last handle is dropped here, which closes
@@ -507,7 +477,6 @@ impl<S: Replicated> Embedding<S> {
 
 #[inline]
 fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
-    requests.protocol = health.protocol;
     requests.was_ready |= health.is_ready;
     requests.catch_up = match requests.catch_up {
         CatchUp::Level | CatchUp::Passed | CatchUp::Done if !health.is_serving => CatchUp::Unknown,

@@ -113,14 +113,14 @@ impl<S: Replicated> Subscription<S> {
     fn find(&mut self) -> Result<Found<S>, SubscriptionError> {
         match self.entries.after(self.position, &self.is_foreign)? {
             Next::Later(later) => Ok(Err(later)),
-            Next::Entry(Label { index, entry, .. }, bytes) => {
+            Next::Entry(Label { index, execution }, bytes) => {
                 let command = decode_command(&bytes, S::Executor::RETIRED_FIELDS, &mut |_| ());
                 let command = command.map_err(|error| SubscriptionError::Undecodable {
                     index,
                     why: error.to_string(),
                 })?;
                 self.position = index;
-                Ok(Ok(Applied { index, entry, command }))
+                Ok(Ok(Applied { index, entry: execution.entry(), command }))
             }
         }
     }

@@ -10,9 +10,6 @@ use crate::obstacle::Obstacle;
 use crate::program_id::ProgramId;
 use std::fmt;
 
-/// The first [protocol](crate::cluster::PROTOCOL) whose log names a reference program.
-pub(crate) const TERM_PROTOCOL: u32 = 8;
-
 /// How much is known about the state of a replica, the least first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Rank {
@@ -98,7 +95,6 @@ pub struct ProgramSurvey<'a> {
     /// Its commands reach a majority.
     pub(crate) is_serving: bool,
     pub(crate) is_ready: bool,
-    pub(crate) protocol: u32,
     /// How many slots the last durable snapshot of this run has.
     pub(crate) stored_slots: u64,
     pub(crate) lacks_space: bool,

@@ -75,9 +75,8 @@ pub enum RequestError {
     /// [`Error::Unknown`].
     #[error(transparent)]
     NotExecuted(Error),
-    /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes of requests wait at this replica, a new cluster has
-    /// no identity yet, the cluster is being upgraded from a release without request ids, or the
-    /// log has forgotten ids while this attempt was delayed. This attempt was not executed.
+    /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes of requests wait at this replica, or the log has
+    /// forgotten ids while this attempt was delayed. This attempt was not executed.
     #[error("not executed: the replica cannot take the request now")]
     Busy,
     /// The log keeps its [most keys](crate::Builder::max_request_keys), and takes no new one until

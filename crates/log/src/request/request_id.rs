@@ -29,8 +29,7 @@ impl RequestId {
     /// The log keeps a request until its client has completed one whose sequence number is greater
     /// by this much.
     pub const WINDOW: u64 = 64;
-    /// The default of [`Builder::max_request_keys`](crate::Builder::max_request_keys). Until the
-    /// [formats](crate::Formats) are final, it is the limit on the requests of all clients.
+    /// The default of [`Builder::max_request_keys`](crate::Builder::max_request_keys).
     pub const MAX_KEPT: usize = DEFAULT_REQUEST_KEYS;
 
     /// The command with this number of that client.
@@ -69,6 +68,8 @@ impl fmt::Display for RequestId {
 ///   submitted 8 │ digest by names 24                                       from tag 2
 ///   limit on keys 8                                                        from tag 3
 /// ```
+///
+/// Tags 1 and 2 are only read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Tag<'a> {
     pub(crate) client: &'a str,
@@ -78,7 +79,7 @@ pub(crate) struct Tag<'a> {
     pub(crate) lifetime: u64,
     /// Of the command, by the positions of its fields.
     pub(crate) digest: u64,
-    /// `None` in tag 1, which is written while a replica may not know tag 2.
+    /// `None` in tag 1.
     pub(crate) attempt: Option<Attempt>,
 }
 
@@ -93,28 +94,25 @@ pub(crate) struct Attempt {
     pub(crate) max_keys: Option<u64>,
 }
 
-/// The first [protocols](crate::cluster::PROTOCOL) with these tags.
-pub(crate) const TAG_2_PROTOCOL: u32 = 3;
-pub(crate) const TAG_3_PROTOCOL: u32 = 7;
-
 impl<'a> Tag<'a> {
     pub(crate) fn max_keys(&self) -> Option<u64> {
         self.attempt?.max_keys
     }
 
     pub(crate) fn write(&self, out: &mut Vec<u8>) {
-        out.push(1 + u8::from(self.attempt.is_some()) + u8::from(self.max_keys().is_some()));
+        let Some(Attempt { submitted, digest, max_keys: Some(max_keys) }) = self.attempt else {
+            unreachable!("a handle gives each attempt all fields of tag 3")
+        };
+
+        out.push(3);
         out.extend_from_slice(
             [self.lifetime, self.digest, self.sequence].map(u64::to_le_bytes).as_flattened(),
         );
         out.push(self.client.len().try_into().expect("longer names are refused"));
         out.extend_from_slice(self.client.as_bytes());
 
-        if let Some(Attempt { submitted, digest, max_keys }) = self.attempt {
-            let words = [submitted, digest.exact, digest.values, digest.program];
-            out.extend_from_slice(words.map(u64::to_le_bytes).as_flattened());
-            out.extend(max_keys.into_iter().flat_map(u64::to_le_bytes));
-        }
+        let words = [submitted, digest.exact, digest.values, digest.program, max_keys];
+        out.extend_from_slice(words.map(u64::to_le_bytes).as_flattened());
     }
 
     /// The same id for a command that no attempt matches.
@@ -151,4 +149,32 @@ impl<'a> Tag<'a> {
 
 fn take_words<const N: usize>(bytes: &mut &[u8]) -> Option<[u64; N]> {
     Some(bytes.split_off(..8 * N)?.as_chunks().0.first_chunk()?.map(u64::from_le_bytes))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_tags_are_read_and_the_last_is_written() {
+        let words = |words: &[u64]| Vec::from_iter(words.iter().flat_map(|it| it.to_le_bytes()));
+        let digest = CommandDigest { exact: 5, values: 6, program: 7 };
+        let attempt = |max_keys| Some(Attempt { submitted: 4, digest, max_keys });
+
+        for (format, more, attempt) in [
+            (1, &[][..], None),
+            (2, &[4, 5, 6, 7], attempt(None)),
+            (3, &[4, 5, 6, 7, 8], attempt(Some(8))),
+        ] {
+            let stored = [vec![format], words(&[1, 2, 3]), b"\x01c".into(), words(more)].concat();
+            let tag = Tag { client: "c", lifetime: 1, digest: 2, sequence: 3, attempt };
+            assert_eq!(Tag::read(&[&stored[..], b"rest"].concat()), Some((tag, &b"rest"[..])));
+
+            if format == 3 {
+                let mut written = vec![];
+                tag.write(&mut written);
+                assert_eq!(written, stored);
+            }
+        }
+    }
 }

@@ -10,19 +10,18 @@ use super::answering::Answering;
 use super::claim::{Claim, Claimant};
 use super::clock::{AttemptClock, Moment};
 use super::questions::{Freshness, Question, Questions, View};
-use super::request_id::{Attempt, TAG_2_PROTOCOL, TAG_3_PROTOCOL, Tag};
+use super::request_id::{Attempt, Tag};
 use super::version::ProposedVersion;
 use crate::deployment::gate::Gate;
-use crate::deployment::panics::{Doubts, Facts, Undecidable, VOUCH_PROTOCOL, Verdict};
+use crate::deployment::panics::{Doubts, Facts, Undecidable, Verdict};
 use crate::deployment::vetting::{Ruling, Vetting};
-use crate::encoding::Format;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::FaultCell;
 use crate::meters::Meters;
 use crate::platform::environment::System;
 use crate::state::command::{CommandId, FORGOTTEN, PART, Record, RecordKind, parts};
 use crate::state::fault::StateFault;
-use crate::state::group::{self, GROUP_PROTOCOL};
+use crate::state::group;
 use crate::strings::Strings;
 use crate::{Error, Health, RequestError, Role};
 use std::sync::Arc;
@@ -104,16 +103,10 @@ pub(crate) struct Requests<A> {
     pub(crate) was_ready: bool,
     /// That of the machine.
     pub(crate) fault: FaultCell,
-    /// The format that all members can read.
-    pub(crate) format: Format,
     pub(crate) counters: Counters,
     pub(crate) meters: Arc<Meters>,
     pub(crate) clock: AttemptClock,
     pub(crate) catch_up: CatchUp,
-    /// Whether the log has a tag 2.
-    pub(crate) has_tag_2: bool,
-    /// The [protocol](crate::cluster::PROTOCOL) that all replicas report.
-    pub(crate) protocol: u32,
     /// Memory for the record that is submitted.
     record: Vec<u8>,
     sweep_at: u64,
@@ -147,13 +140,10 @@ impl<A: Send + 'static> Requests<A> {
             vetting: Vetting::default(),
             was_ready: false,
             fault: FaultCell::default(),
-            format: Format::MessagePack,
             counters: Counters::default(),
             meters: Arc::default(),
             clock: AttemptClock::new(system),
             catch_up: CatchUp::Unknown,
-            has_tag_2: false,
-            protocol: 0,
             record: vec![],
             sweep_at: 0,
             are_lent: false,
@@ -197,7 +187,6 @@ impl<A: Send + 'static> Requests<A> {
             members: roles().filter(|role| *role != Role::Learner).count(),
             // A replica without a state has nothing to object, and gets no copy before the verdict.
             answering: answering.saturating_sub(health.stateless),
-            may_vouch: health.protocol >= VOUCH_PROTOCOL,
         };
 
         match self.doubts.review(facts) {
@@ -283,7 +272,7 @@ impl<A: Send + 'static> Requests<A> {
         }
 
         // The group that the commands of this call form. Those of later records stay cancellable.
-        let mut group = (self.may_group() && !self.has_commands()).then_some(group::Size::EMPTY);
+        let mut group = (!self.has_commands()).then_some(group::Size::EMPTY);
 
         while let Some((command, Proposal { reply, kind, required })) = self.held.get(0) {
             let claim = reply.claim();
@@ -331,19 +320,11 @@ impl<A: Send + 'static> Requests<A> {
         }
     }
 
-    /// Completes the tag of a command, in a format that all replicas can read.
+    /// Puts the time of the attempt into the tag of a command.
     fn dated(&self, tagged: &[u8], submitted: Moment) -> Vec<u8> {
         let (tag, command) = Tag::read(tagged).expect("the handle has written the tag");
         let submitted = self.clock.log_time_at(submitted);
-        let attempt = tag
-            .attempt
-            .filter(|_| {
-                self.has_tag_2 || self.protocol >= TAG_2_PROTOCOL || injected(Bug::TagTooNew)
-            })
-            .map(|attempt| {
-                let max_keys = attempt.max_keys.filter(|_| self.protocol >= TAG_3_PROTOCOL);
-                Attempt { submitted, max_keys, ..attempt }
-            });
+        let attempt = tag.attempt.map(|attempt| Attempt { submitted, ..attempt });
 
         let mut bytes = Vec::with_capacity(tagged.len());
         Tag { attempt, ..tag }.write(&mut bytes);
@@ -396,7 +377,7 @@ impl<A: Send + 'static> Requests<A> {
         let first = Record { kind, version, incarnation: self.incarnation, number, bytes };
 
         let mut count = 0;
-        if self.parts.len() > self.submitted + 1 && self.may_group() {
+        if self.parts.len() > self.submitted + 1 {
             self.record.clear();
             Record { kind: RecordKind::Group, bytes: &[], ..first }.write(&mut self.record);
             // The numbers of the parts are consecutive.
@@ -415,10 +396,6 @@ impl<A: Send + 'static> Requests<A> {
         self.submitted += count;
         self.last_submitted = self.last_submitted.max(number + count as u64 - 1);
         Some(&self.record)
-    }
-
-    fn may_group(&self) -> bool {
-        self.protocol >= GROUP_PROTOCOL || injected(Bug::GroupTooNew)
     }
 
     /// How many parts the replica has taken and not executed.

@@ -105,7 +105,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             is_member: !self.replica.is_learner(),
             is_serving,
             is_ready: self.health.is_ready,
-            protocol: self.health.protocol,
             stored_slots: self.disk.as_ref().and_then(|disk| disk.snapshot_slot()).unwrap_or(0),
             lacks_space: self.disk.as_ref().is_some_and(|disk| disk.full > 0),
         };

@@ -133,6 +133,7 @@ impl DiskState for Store {
     const ANSWERS: Answers<Answer> = Ledger::ANSWERS;
 
     fn apply(&mut self, command: Command, entry: &Entry) -> Result<Answer, StorageError> {
+        self.mount.content()?.defects.seen_stamps.insert(entry.stamp());
         pass(&self.mount, StorageStep::Apply)?;
         let mut answer = State::apply(&mut self.ledger, command, entry);
         #[cfg(test)]
@@ -148,16 +149,6 @@ impl DiskState for Store {
 
     fn stamp(&self) -> Option<u64> {
         self.mount.content().ok()?.defects.stamp
-    }
-
-    fn apply_stamped(
-        &mut self,
-        command: Command,
-        entry: &Entry,
-        stamp: Option<u64>,
-    ) -> Result<Answer, StorageError> {
-        self.mount.content()?.defects.seen_stamps.insert(stamp);
-        self.apply(command, entry)
     }
 
     fn commit(&mut self, commit: &Commit) -> Result<(), StorageError> {

@@ -39,7 +39,7 @@ pub use failure::{Cause, Failure};
 pub use heardof_sim::platform::Random;
 pub use run::Summary;
 
-use crate::encoding::encode_cbor_command;
+use crate::encoding::encode_command;
 use crate::{Batches, DiskState, Ordering, State, StateMachine, StorageError};
 use heardof_core::Described;
 use recorder::{Draw, Input, Observer};
@@ -291,23 +291,9 @@ impl<C> Debug for Kit<C> {
     }
 }
 
-/// For this project's tests, which call a [`DiskState`] without a log.
-#[doc(hidden)]
-#[must_use]
-pub fn commit(index: u64, records: Vec<(String, Option<Vec<u8>>)>) -> crate::Commit {
-    crate::Commit { index, records }
-}
-
-/// For this project's tests, which call a generator without a kit.
-#[doc(hidden)]
-#[must_use]
-pub fn random(seed: u64) -> Random {
-    Random::new(seed)
-}
-
 fn encode_typed<C: Serialize + DeserializeOwned + Debug>(command: &C) -> Input {
     let mut bytes = vec![];
-    let encoded = encode_cbor_command(command, &mut bytes);
+    let encoded = encode_command(command, &mut bytes);
     Input {
         text: format!("{command:?}"),
         bytes: encoded.map(|()| bytes).map_err(|error| error.to_string()),

@@ -22,11 +22,11 @@ pub trait Driver: Send + 'static {
     /// `rusqlite::Error`.
     type Error;
 
-    #[doc(hidden)]
+    /// Opens a connection for the log.
     fn open(path: &Path, access: Access) -> SqlResult<Box<dyn Handle>>;
-    #[doc(hidden)]
+    /// The connection that commands and reads get.
     fn connection(&self) -> &Self::Connection;
-    #[doc(hidden)]
+    /// Converts an error of `rusqlite`.
     fn error(error: Self::Error) -> SqlError;
 }
 

@@ -32,7 +32,7 @@ const APPROXIMATE_PART: u64 = 4 * MARGIN;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) enum Rules {
-    /// Release 0.1.3 may execute the command, too. It has no limit, and refuses the later pragmas.
+    /// Release 0.1.3 may have executed the command. It has no limit, and refuses the later pragmas.
     #[default]
     Unstamped,
     Stamped {
@@ -67,7 +67,7 @@ impl Edition {
     ];
 
     /// The same stamp with these rules.
-    pub(super) fn put_into(self, stamp: u64) -> u64 {
+    fn put_into(self, stamp: u64) -> u64 {
         (self as u64) << 56 | stamp & (u64::MAX >> 8)
     }
 }

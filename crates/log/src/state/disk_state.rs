@@ -141,67 +141,22 @@ pub trait DiskState: Sized + Send + 'static {
         0
     }
 
-    /// Whether the storage was created by a program with another schema.
-    #[doc(hidden)]
+    /// Whether the storage was created by a program with another schema. The replica then warns
+    /// with the event `initial_state_ignored`.
     fn has_other_schema(&self) -> bool {
         false
     }
 
     /// Whether the open batch should be committed before the next slot is applied.
-    #[doc(hidden)]
     fn is_batch_full(&self) -> bool {
         false
     }
 
-    /// Identifies the rules by which this program executes commands. The log asks once, and stores
-    /// it with each command that this replica proposes while the [formats](crate::Formats) are
-    /// final.
-    #[doc(hidden)]
+    /// Identifies the rules by which this program executes commands. It must not change while the
+    /// replica runs. The log stores it with each command that this replica proposes, and all
+    /// replicas find it in [`Entry::stamp`].
     fn stamp(&self) -> Option<u64> {
         None
-    }
-
-    /// The stamp while release 0.1.4 may execute the command.
-    #[doc(hidden)]
-    fn earlier_stamp(&self) -> Option<u64> {
-        self.stamp()
-    }
-
-    /// The stamp while release 0.1.5 may execute the command.
-    #[doc(hidden)]
-    fn stamp_for_0_1_5(&self) -> Option<u64> {
-        self.stamp()
-    }
-
-    /// The stamp while release 0.1.6 may execute the command.
-    #[doc(hidden)]
-    fn stamp_for_0_1_6(&self) -> Option<u64> {
-        self.stamp()
-    }
-
-    /// What the log calls instead of [`apply`](DiskState::apply), with the stamp of the proposer.
-    /// Release 0.1.3 may execute a command without one.
-    #[doc(hidden)]
-    fn apply_stamped(
-        &mut self,
-        command: Self::Command,
-        entry: &Entry,
-        _stamp: Option<u64>,
-    ) -> Result<Self::Answer, StorageError> {
-        self.apply(command, entry)
-    }
-
-    /// The same with a seed for random numbers, which is equal on all replicas and differs between
-    /// commands.
-    #[doc(hidden)]
-    fn apply_seeded(
-        &mut self,
-        command: Self::Command,
-        entry: &Entry,
-        stamp: Option<u64>,
-        _seed: [u64; 2],
-    ) -> Result<Self::Answer, StorageError> {
-        self.apply_stamped(command, entry, stamp)
     }
 }
 
@@ -220,7 +175,6 @@ pub trait ViewOnDisk: DiskState {
 
     /// Whether a view may be opened at this monotonic time. Otherwise the log asks again soon. No
     /// batch is open.
-    #[doc(hidden)]
     fn admits_view(&self, _now: std::time::Duration) -> bool {
         true
     }
@@ -234,6 +188,13 @@ pub struct Commit {
     pub index: u64,
     /// Records to insert or replace, by key; those without a value are to be deleted.
     pub records: Vec<(String, Option<Vec<u8>>)>,
+}
+
+impl Commit {
+    /// For a test that calls a [`DiskState`] without a log.
+    pub fn new(index: u64, records: Vec<(String, Option<Vec<u8>>)>) -> Commit {
+        Commit { index, records }
+    }
 }
 
 /// Makes a [`DiskState`] the state of a [`Log`](crate::Log):

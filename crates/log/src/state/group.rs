@@ -10,8 +10,6 @@
 use super::command::{HEAD, Record, RecordKind};
 use super::fault::StateFault;
 
-/// The first [protocol](crate::cluster::PROTOCOL) with groups.
-pub(crate) const GROUP_PROTOCOL: u32 = 4;
 /// A group has at least so many bytes for each command, which bounds the commands in a slot.
 pub(crate) const MIN_BYTES_PER_COMMAND: usize = 15;
 /// Larger groups would leave more of a slot unused.

@@ -7,7 +7,6 @@ use crate::apply::entries::first_index;
 use crate::apply::executor::{Executor, Replicated};
 use crate::apply::head::Head;
 use crate::deployment::lineage::Fidelity;
-use crate::encoding::Format;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::{Digest, DigestJob, StorageDigests};
 use crate::machine::founding::FoundingReport;
@@ -216,9 +215,9 @@ impl<S: Replicated> InnerMachine for Machine<S> {
         }
 
         let term = self.lineage.stored();
-        let head = Head { term, last_index: self.stored_index(), ..self.head.clone() };
+        let head = Head { term, last_index: Some(self.last_command), ..self.head.clone() };
         let fault = if injected(Bug::FailedCopyStops) { self.fault.clone() } else { fault };
-        self.executor.writer(head, self.requests.borrow().format, fault)
+        self.executor.writer(head, fault)
     }
 
     fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
@@ -227,15 +226,10 @@ impl<S: Replicated> InnerMachine for Machine<S> {
 
     fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
         match self.executor.install(reader, self.slot) {
-            Ok((head, format)) => {
+            Ok(head) => {
                 self.take_head(head);
                 self.serve(Requests::answer_awaiting);
-
-                let mut requests = self.requests.borrow_mut();
-                requests.counters.snapshots += 1;
-                if format == Format::Cbor {
-                    requests.format = format;
-                }
+                self.requests.borrow_mut().counters.snapshots += 1;
                 true
             }
             Err(_) if injected(Bug::RestoreUnchecked) => false,
@@ -259,7 +253,7 @@ impl<S: Replicated> InnerMachine for Machine<S> {
     }
 
     fn commit_own_storage(&mut self, committed: Committed) {
-        self.head.last_index = self.stored_index();
+        self.head.last_index = Some(self.last_command);
         match self.executor.commit(&mut self.head, committed) {
             Ok(()) => self.serve(Requests::answer_awaiting),
             Err(fault) => self.fault.set(fault),

@@ -6,7 +6,7 @@
 //! safe in the sense of the model: all replicas follow the first one in the log.
 
 use super::{Fidelity, Lineage};
-use crate::machine::programs::{Peer, ProgramSurvey, Rank, TERM_PROTOCOL};
+use crate::machine::programs::{Peer, ProgramSurvey, Rank};
 use heardof_node::lineage::is_majority;
 
 /// These count in milliseconds. A replica is not ready after so long without a confirmation.
@@ -55,7 +55,7 @@ impl Succession {
         survey: &ProgramSurvey<'_>,
         now: u64,
     ) -> Decision {
-        let may_propose = survey.is_member && survey.is_serving && survey.protocol >= TERM_PROTOCOL;
+        let may_propose = survey.is_member && survey.is_serving;
         if !may_propose || !self.is_vacant(lineage, survey, now) {
             self.vacancy = None;
             return Decision::Wait;

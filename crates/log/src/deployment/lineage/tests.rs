@@ -2,7 +2,7 @@
 
 use super::succession::{Decision, Succession};
 use super::*;
-use crate::machine::programs::{Origin, Peer, ProgramReport, ProgramSurvey, TERM_PROTOCOL};
+use crate::machine::programs::{Origin, Peer, ProgramReport, ProgramSurvey};
 
 fn takeover(previous: u64, program: u64) -> Takeover {
     Takeover { previous, program: ProgramId(program), hashes_answers: true, is_replayed: false }
@@ -113,7 +113,6 @@ fn a_replica_takes_over_only_for_a_majority_without_a_better_state() {
             members: 3,
             is_member: true,
             is_serving: true,
-            protocol: TERM_PROTOCOL,
             ..ProgramSurvey::default()
         };
 

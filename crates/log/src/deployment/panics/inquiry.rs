@@ -67,8 +67,6 @@ pub(crate) struct Facts {
     pub(crate) members: usize,
     /// How many members and learners answer heartbeats and have a state, with this replica.
     pub(crate) answering: usize,
-    /// All replicas can read [`Verdict::Vouch`].
-    pub(crate) may_vouch: bool,
 }
 
 /// Nobody can tell whether this command was answered, so the replica has to stop.
@@ -287,7 +285,7 @@ impl<C: Copy> Inquiry<C> {
         match &self.finding {
             Finding::Panicked { innocent } => {
                 let cleared = suspects.extract_if(.., |run, _| innocent.contains(run));
-                cleared.filter(|_| facts.may_vouch).for_each(|(run, _)| say(Verdict::Vouch(run)));
+                cleared.for_each(|(run, _)| say(Verdict::Vouch(run)));
             }
             Finding::Unanswered => suspects.clear(),
             // This run has not seen who the suspects are, so it cannot leave the command out.

@@ -7,7 +7,7 @@ use super::*;
 /// says on the way, and `stop` if it has to. Each command has the number 5.
 fn follow(script: &str) -> String {
     let mut inquiries = Inquiries::<char>::default();
-    let mut facts = Facts { own: 0, now: 0, members: 3, answering: 3, may_vouch: true };
+    let mut facts = Facts { own: 0, now: 0, members: 3, answering: 3 };
     let mut said = vec![];
 
     for step in script.split(", ") {
@@ -27,7 +27,6 @@ fn follow(script: &str) -> String {
             "ask" => said.push(format!("{:?}", inquiries.late_suspects(facts.now))),
             "wait" => facts.now += numbers[0],
             "answering" => facts.answering = numbers[0] as usize,
-            "held" => facts.may_vouch = false,
             other => panic!("{other} is no step"),
         }
 
@@ -56,7 +55,6 @@ fn a_command_is_void_only_if_nobody_can_have_answered_it() {
         ("panic X, command 1, doubt X 1, command 7, doubt X 0 2", "Doubt X, Void X"),
         ("panic X, command 7, doubt X 0 1 2, vouch X 7", "Doubt X, Void X"),
         ("panic X 7 8, command 7, doubt X 0 1 2", "Doubt X, Vouch(7) X, Void X"),
-        ("held, panic X 7, command 7, doubt X 0 1 2", "Doubt X, Void X"),
         ("unanswered X, command 7, doubt X 0 1 2", "Doubt X, Void X"),
         // Run 2 is far behind.
         (

@@ -13,7 +13,6 @@ fn proposing_as(version: u16) -> Requests<()> {
 #[test]
 fn a_command_waits_for_its_version_and_keeps_it() {
     let mut requests = proposing_as(2);
-    requests.protocol = GROUP_PROTOCOL;
     for (propose_as, required) in [(None, 0), (Some(2), 2), (Some(1), 2), (Some(1), 1)] {
         requests.version = ProposedVersion::new(2, propose_as);
         let reply = Reply::Plain(Pending::new().0);
@@ -81,12 +80,12 @@ fn a_command_that_was_submitted_in_any_epoch_may_be_executed() {
 }
 
 #[test]
-fn groups_stand_for_the_records_of_earlier_releases() {
+fn a_group_stands_for_the_records_of_its_commands() {
     let lengths = [0, 9000, 20, 3, 3, 3, 3, 128, 128, 7000, 7000, 20, 100_000, 20, 9000, 13, 13];
-    let [plain, grouped] = [GROUP_PROTOCOL - 1, GROUP_PROTOCOL].map(|protocol| {
+    let [plain, grouped] = [false, true].map(|is_grouped| {
         let mut requests = proposing_as(2);
         requests.incarnation = 7;
-        requests.protocol = protocol;
+        let mut records = vec![];
         for (position, length) in (0..).zip(lengths.repeat(3)) {
             let reply = Reply::Plain(Pending::new().0);
             let proposal = Proposal { kind: RecordKind::Last, required: 0, reply };
@@ -94,9 +93,13 @@ fn groups_stand_for_the_records_of_earlier_releases() {
             if position == 20 {
                 requests.put_verdict(Verdict::Void, CommandId { incarnation: 1, number: 1 });
             }
+            // A command that is submitted before the next one comes has its own record.
+            if !is_grouped {
+                records.extend(std::iter::from_fn(|| requests.submit().map(Vec::from)));
+            }
         }
 
-        let records = Vec::from_iter(std::iter::from_fn(|| requests.submit().map(Vec::from)));
+        records.extend(std::iter::from_fn(|| requests.submit().map(Vec::from)));
         assert_eq!(requests.last_submitted + 1, requests.next_part);
         records
     });
@@ -124,7 +127,6 @@ fn groups_stand_for_the_records_of_earlier_releases() {
 #[test]
 fn cancellable_commands_share_a_record_and_those_of_later_records_stay_cancellable() {
     let mut requests = proposing_as(1);
-    requests.protocol = GROUP_PROTOCOL;
     let mut open = VecDeque::from_iter((0..10).map(|command| {
         let (reply, request) = Request::new();
         requests

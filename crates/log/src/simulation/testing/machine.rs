@@ -36,8 +36,7 @@ impl<M: StateMachine + 'static> Instance<M> {
     fn execute(&mut self, now: u64) {
         let is_later = std::mem::replace(&mut self.time, now) < now;
         self.position += 1;
-        let (position, entry) =
-            (self.position, Entry { time: Duration::from_millis(now), version: 0 });
+        let (position, entry) = (self.position, Entry::new(Duration::from_millis(now), 0));
         recorder::execute(
             &mut self.machine,
             (position, self.origin),

@@ -29,6 +29,11 @@ type Open<D> = dyn Fn(&Path) -> Result<D, StorageError>;
 
 pub(super) struct Stores<D>(pub(super) Rc<Open<D>>);
 
+/// The entry that a log would pass to this store with the command at this position.
+pub(super) fn entry_for(store: &impl DiskState, entry: Entry, position: u64) -> Entry {
+    store.stamp().map_or(entry, |stamp| entry.stamped(Some(stamp), [0, position]))
+}
+
 struct Hosted<D> {
     store: D,
     ledger: Ledger,
@@ -89,7 +94,7 @@ impl<D: DiskState<Answer: Value>> DiskState for Hosted<D> {
         let position = self.position() + 1;
         recorder::execute(&mut self.store, (position, self.origin), entry, |store, bytes| {
             let command = recorder::decode(bytes, position)?;
-            let answer = store.apply_seeded(command, entry, store.stamp(), [0, position as u64]);
+            let answer = store.apply(command, &entry_for(store, *entry, position as u64));
             answer
                 .map_err(|error| {
                     recorder::report(

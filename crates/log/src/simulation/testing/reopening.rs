@@ -10,6 +10,7 @@
 //! then, and a second pass finds the first command after which they differ.
 
 use super::failure::{Cause, Failure};
+use super::on_disk::entry_for;
 use super::recorder::{Draw, Observer};
 use super::value::{Value, difference};
 use crate::encoding::decode_command;
@@ -47,8 +48,8 @@ pub(super) trait Store: Any {
 impl<D: DiskState<Answer: Value>> Store for D {
     fn execute(&mut self, command: &[u8], time: Duration, index: u64) -> Fallible<Box<dyn Value>> {
         let command = decode_command(command, &[], &mut |_| ())?;
-        let entry = Entry { time, version: D::VERSION };
-        Ok(Box::new(self.apply_seeded(command, &entry, self.stamp(), [0, index])?))
+        let entry = entry_for(self, Entry::new(time, D::VERSION), index);
+        Ok(Box::new(self.apply(command, &entry)?))
     }
 
     fn end_batch(&mut self, index: u64) -> Fallible<()> {

@@ -219,7 +219,7 @@ impl StateMachine for Scores {
         let sum = State::apply(
             self,
             (command[0], command[1].into()),
-            &Entry { time: Default::default(), version: 1 },
+            &Entry::new(Default::default(), 1),
         );
         answer.extend(sum.to_le_bytes());
     }

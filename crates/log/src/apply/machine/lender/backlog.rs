@@ -26,7 +26,7 @@ impl Call {
 
     pub(super) fn review(survey: &ProgramSurvey<'_>) -> Call {
         let ProgramSurvey { peers, members, me, is_member, is_serving, is_ready, .. } = *survey;
-        let ProgramSurvey { protocol, stored_slots, lacks_space, .. } = *survey;
+        let ProgramSurvey { stored_slots, lacks_space, .. } = *survey;
         let rest = ProgramSurvey {
             peers: &[],
             members,
@@ -34,7 +34,6 @@ impl Call {
             is_member,
             is_serving,
             is_ready,
-            protocol,
             stored_slots,
             lacks_space,
         };
