@@ -29,7 +29,7 @@ pages in one file.
 pub fn run(root: &Path, site: &Path) -> Result<usize, String> {
     let sources = read_files(&root.join("docs/book/src"))?;
     let files = Vec::from_iter(sources.iter().map(|(name, text)| (name.as_str(), text.as_str())));
-    let book = Book(&files);
+    let book = Book { files: &files, omitted: &[] };
 
     let mut pages = vec![];
     for page in book.pages() {

@@ -1,10 +1,9 @@
 //! The catalogue: the algorithms as the program `heardof` knows them, a row each. They are texts
 //! here, which the program reads. Compiled are only those that `bench` puts under load.
+//! This crate is internal, and has no stable API.
 
-use heardof::cli::Registry;
 use heardof::prelude::Pid;
-use heardof_cli::bench::Benched;
-use heardof_cli::text::Text;
+use heardof_cli::{Benched, Catalogue, Registry, Text};
 use heardof_language::PROBLEMS;
 
 pub use heardof_algorithms::{
@@ -163,57 +162,38 @@ const NEWCOMER: &[Text] = &[
     wrong!("otr_no_quorum", newcomer::otr_no_quorum),
 ];
 
+const GENERIC: &[Text] = &[text!("replicated")];
+
+const DEMOS: &[&str] = &[
+    "check one_third_rule -n 1..7 --shallow",
+    "check last_voting -n 1..4 --shallow",
+    "prove one_third_rule",
+    "cluster one_third_rule -n 4 --transport udp --loss 0.2 --kill 3@50ms",
+    "cluster last_voting -n 3 --transport tcp --kill 0@0ms --html heardof-demo.html",
+];
+
 /// The algorithms as the program `heardof` knows them.
 pub fn registry() -> Registry {
-    let registry = Registry::new()
-        .built_like(|zero| zero - 1)
-        .with_problems(PROBLEMS)
-        .with_texts(ALGORITHMS)
-        .with_generic(text!("replicated"))
-        .with_listing(include_str!("../testdata/list.txt"))
-        .with_ways(include_str!("../testdata/ways.txt"))
-        .with_demo(&["check", "one_third_rule", "-n", "1..7", "--shallow"])
-        .with_demo(&["check", "last_voting", "-n", "1..4", "--shallow"])
-        .with_demo(&["prove", "one_third_rule"])
-        .with_demo(&[
-            "cluster",
-            "one_third_rule",
-            "-n",
-            "4",
-            "--transport",
-            "udp",
-            "--loss",
-            "0.2",
-            "--kill",
-            "3@50ms",
-        ])
-        .with_demo(&[
-            "cluster",
-            "last_voting",
-            "-n",
-            "3",
-            "--transport",
-            "tcp",
-            "--kill",
-            "0@0ms",
-            "--html",
-            "heardof-demo.html",
-        ]);
-    newcomer(published(benched(registry)))
+    let catalogue = Catalogue {
+        problems: PROBLEMS,
+        algorithms: ALGORITHMS,
+        generic: GENERIC,
+        wrong: &[PUBLISHED, NEWCOMER],
+        listing: include_str!("../testdata/list.txt"),
+        ways: include_str!("../testdata/ways.txt"),
+        demos: DEMOS,
+        benched: benched(),
+    };
+    Registry::from(catalogue).built_like(|zero| zero - 1)
 }
 
-/// Adds the published wrong variants.
-pub fn published(registry: Registry) -> Registry {
-    registry.with_problems(PROBLEMS).with_texts(PUBLISHED)
+/// Only the published wrong variants.
+pub fn published() -> Registry {
+    Catalogue { problems: PROBLEMS, wrong: &[PUBLISHED], ..Catalogue::default() }.into()
 }
 
-/// Adds the mistakes of newcomers.
-pub fn newcomer(registry: Registry) -> Registry {
-    registry.with_problems(PROBLEMS).with_texts(NEWCOMER)
-}
-
-/// Adds those that `bench` puts under load, with values of 16 bytes.
-fn benched(registry: Registry) -> Registry {
+/// Those that `bench` puts under load, with values of 16 bytes.
+fn benched() -> Vec<Benched> {
     type Value = (u64, u64);
     const LEADER: &[(&str, &str)] = &[("first", "p0"), ("shortcut", "true")];
     fn input(instance: u64, me: Pid) -> Value {
@@ -222,23 +202,16 @@ fn benched(registry: Registry) -> Registry {
     fn digest(decision: &Option<Value>) -> u64 {
         decision.map_or(0, |(a, b)| a ^ b)
     }
-    let registry =
-        registry.with_bench(Benched::new::<SlotVoting<Value>>("slot_voting", LEADER, input, |p| {
+
+    vec![
+        Benched::new::<SlotVoting<Value>>("slot_voting", LEADER, input, |p| digest(&p.decision)),
+        #[cfg(not(debug_assertions))]
+        Benched::new::<LastVoting<Value>>("last_voting", LEADER, input, |p| digest(&p.decision)),
+        #[cfg(not(debug_assertions))]
+        Benched::new::<OneThirdRule<Value>>("one_third_rule", &[], input, |p| digest(&p.decision)),
+        #[cfg(not(debug_assertions))]
+        Benched::new::<heardof_algorithms::Hotstuff<Value>>("hotstuff", &[], input, |p| {
             digest(&p.decision)
-        }));
-    #[cfg(not(debug_assertions))]
-    let registry = registry
-        .with_bench(Benched::new::<LastVoting<Value>>("last_voting", LEADER, input, |p| {
-            digest(&p.decision)
-        }))
-        .with_bench(Benched::new::<OneThirdRule<Value>>("one_third_rule", &[], input, |p| {
-            digest(&p.decision)
-        }))
-        .with_bench(Benched::new::<heardof_algorithms::Hotstuff<Value>>(
-            "hotstuff",
-            &[],
-            input,
-            |p| digest(&p.decision),
-        ));
-    registry
+        }),
+    ]
 }

@@ -1,5 +1,5 @@
 //! Embeds the sources of Heardof's libraries in a program, for `heardof new`, their commit, for
-//! `--version`, and the book, for `heardof manual`. Internal: no stable API.
+//! `--version`, and the book, for `heardof manual`. This crate is internal, and has no stable API.
 //!
 //! For example, `sources!()` contains `("crates/log/src/lib.rs", include_bytes!(..))`.
 //!

@@ -34,8 +34,7 @@ use std::time::Duration;
 
 static VERSION: OnceLock<&str> = OnceLock::new();
 
-/// Gives `--version` the result of `heardof_bundle::version!`. Internal: no stable API.
-#[doc(hidden)]
+/// Gives `--version` the result of `heardof_bundle::version!`.
 pub fn set_version(version: &'static str) {
     VERSION.get_or_init(|| version);
 }

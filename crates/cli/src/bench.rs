@@ -2,8 +2,6 @@
 
 mod long_lived;
 
-pub use crate::typed::Benched;
-
 use crate::args;
 use crate::check::no_parameters;
 use crate::cluster::written;

@@ -171,10 +171,10 @@ impl Wrapper for Recorder<'_> {
 mod tests {
     use super::*;
     use crate::Registry;
-    use crate::text::Lazy;
     use heardof_algorithms::BenOr;
     use heardof_check::{Monitor, Options, assess};
     use heardof_core::{Phase, Pid, Value};
+    use heardof_drivers::text::Lazy;
 
     mod forgetful {
         use heardof::prelude::*;

@@ -3,6 +3,7 @@
 //! For example, a proof is shown as the names of its requirements, without its conditions.
 
 use crate::Verdict;
+use crate::manual::at_spaces;
 
 /// The width of [`Detail::Brief`], in columns.
 const MAX_COLUMNS: usize = 80;
@@ -81,17 +82,8 @@ fn indentation(line: &str) -> &str {
 }
 
 fn wrapped(line: &str, columns: usize) -> String {
-    let mut rows: Vec<String> = vec![];
-    for word in line.split(' ') {
-        match rows.last_mut() {
-            None => rows.push(word.into()),
-            Some(row) if row.chars().count() + 1 + word.chars().count() <= columns => {
-                row.extend([" ", word]);
-            }
-            Some(_) => rows.push(format!("{}  {word}", indentation(line))),
-        }
-    }
-    rows.join("\n")
+    let indent = format!("{}  ", indentation(line));
+    textwrap::fill(line, at_spaces(columns).subsequent_indent(&indent))
 }
 
 #[cfg(test)]

@@ -117,8 +117,7 @@ impl Job<'_> {
         let progress = |n, runs| bar.set_message(format!("{}: n = {n}, {runs} runs", entry.name));
         let observer = Observer { progress: &progress, used_time: &used_time };
         let subject = explore::subject(entry, &args.algorithm);
-        let suite =
-            Suite::generate_observed((model, &subject), mutants, &plan, args.late, observer);
+        let suite = Suite::generate((model, &subject), mutants, &plan, args.late, observer);
         bar.finish_and_clear();
         let suite = suite.map_err(|error| self.refusal(error))?;
 

@@ -16,8 +16,7 @@ const CLEAR_LINE: &str = "\r\x1b[2K";
 
 static PACKAGE: OnceLock<&'static str> = OnceLock::new();
 
-/// Names the directory from which `cargo install` builds this program. Internal: no stable API.
-#[doc(hidden)]
+/// Names the directory from which `cargo install` builds this program.
 pub fn set_package_directory(directory: &'static str) {
     PACKAGE.get_or_init(|| directory);
 }

@@ -3,10 +3,10 @@
 use crate::Failure;
 use crate::registry::Entry;
 use crate::show::program;
-use crate::typed::default_input;
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Faults, round};
+use heardof_drivers::typed::default_input;
 use heardof_explorer::page::Page;
 use heardof_explorer::page::played::{Start, played, terminates};
 use heardof_explorer::page::story::{Run, Story};

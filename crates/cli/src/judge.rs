@@ -70,7 +70,7 @@ fn read(path: &Path, remaining: &mut u64) -> Result<File, Failure> {
     let mut bytes = vec![];
     file.take(*remaining + 1).read_to_end(&mut bytes).map_err(|error| at(error.to_string()))?;
     *remaining = remaining.checked_sub(bytes.len() as u64).ok_or_else(too_large)?;
-    File::new(path.display().to_string(), bytes).map_err(|problem| at(problem.to_string()))
+    File::new(path.display().to_string(), &bytes).map_err(|problem| at(problem.to_string()))
 }
 
 fn failure(files: &[File], args: &args::Judge, error: &Malformed) -> Failure {

@@ -1,6 +1,7 @@
 //! The command line of Heardof for any set of algorithms:
 //! `new list explain check explore prove certify solve mutants conform simulate run cluster
 //! certificates replay bench demo manual completions`.
+//! This crate is internal, and has no stable API.
 //!
 //! A crate gets all of it for its own algorithms with one line in its `main.rs`:
 //! `heardof::cli!(MyAlgorithm<u64>);`.
@@ -9,7 +10,7 @@
 //! environment; 3 undecided.
 
 mod args;
-pub mod bench;
+mod bench;
 mod branches;
 mod brief;
 mod certify;
@@ -34,7 +35,7 @@ mod pictures;
 mod procfs;
 mod prove;
 mod refuted;
-pub mod registry;
+mod registry;
 mod replay;
 mod roles;
 mod run;
@@ -45,24 +46,21 @@ mod simulate;
 mod solve;
 mod source;
 mod stage;
-pub mod text;
-pub mod typed;
 mod usage;
 mod warnings;
 mod watch;
 mod ways;
 
-#[doc(hidden)]
 pub use args::set_version;
-#[doc(hidden)]
 pub use debug_build::set_package_directory;
 pub use heardof_drivers::Failure;
+pub use heardof_drivers::text::Text;
+pub use heardof_drivers::typed::{Benched, Campaign};
 pub use heardof_explorer::Verdict;
-#[doc(hidden)]
+pub use list::current_listing;
 pub use manual::embed_book;
-#[doc(hidden)]
 pub use new::embed_sources;
-pub use registry::Registry;
+pub use registry::{Catalogue, Entry, Registry};
 pub use scenario::assert_scenario;
 
 use clap::Parser;

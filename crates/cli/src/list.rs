@@ -215,12 +215,11 @@ fn row(entry: &Entry) -> Row {
     Row { model: model.map(dash), claims: claims.map(dash) }
 }
 
-impl Registry {
-    /// Reads every embedded algorithm, and returns the text for [`Registry::with_listing`].
-    #[doc(hidden)]
-    pub fn current_listing(&self) -> String {
-        stored::text(self, row)
-    }
+/// Reads every embedded algorithm, and returns the text for [`Catalogue::listing`].
+///
+/// [`Catalogue::listing`]: crate::Catalogue::listing
+pub fn current_listing(registry: &Registry) -> String {
+    stored::text(registry, row)
 }
 
 pub fn explain(registry: &Registry, args: &args::Explain) -> Result<Verdict, Failure> {

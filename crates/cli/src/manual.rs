@@ -7,22 +7,26 @@ mod search;
 mod tests;
 mod text;
 
+pub(crate) use text::at_spaces;
+
 use crate::{Failure, Verdict, args};
 use std::io::{self, ErrorKind, Write};
 use std::sync::OnceLock;
-use text::{Book, Contents, Page, Section};
+use text::{Book, COMMAND_LINE, Contents, Page, Section};
 
 /// How many pages the error for an unknown one suggests.
 const MAX_SUGGESTIONS: usize = 5;
 /// A name is suggested if at least this share of its letters needs no edit.
 const MIN_SIMILARITY: f64 = 0.6;
 
+/// The parts and pages of the book that only the site has.
+const OMITTED: &[&str] = &["Internals", "Measurements", COMMAND_LINE];
+
 static BOOK: OnceLock<Book<'static>> = OnceLock::new();
 
-/// Gives `manual` the result of `heardof_bundle::book!()`. Internal: no stable API.
-#[doc(hidden)]
+/// Gives `manual` the result of `heardof_bundle::book!()`.
 pub fn embed_book(files: &'static [(&'static str, &'static str)]) {
-    BOOK.get_or_init(|| Book(files));
+    BOOK.get_or_init(|| Book { files, omitted: OMITTED });
 }
 
 pub fn manual(args: &args::Manual) -> Result<Verdict, Failure> {
@@ -100,6 +104,16 @@ fn command(page: &Page, section: &Section) -> String {
 }
 
 fn unknown_page(book: Book, wanted: &str) -> Failure {
+    if book.omits(wanted) {
+        let instead = match wanted {
+            COMMAND_LINE => "`heardof COMMAND --help` prints the same".into(),
+            _ => {
+                format!("it is on the site, and in docs/book/src/{wanted}.md of Heardof's sources")
+            }
+        };
+        return Failure::usage(format!("the manual leaves out the page `{wanted}`; {instead}"));
+    }
+
     let similarity = |word: &str| strsim::normalized_damerau_levenshtein(wanted, word);
     let mut near = vec![];
     for line in book.contents() {

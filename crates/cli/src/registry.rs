@@ -2,37 +2,82 @@
 
 mod entry;
 
-pub use entry::{Entry, Known, Place};
+pub use entry::Entry;
+pub(crate) use entry::Place;
 pub(crate) use entry::{outermost, parts, quoted, split_component};
 
 use crate::Failure;
-use crate::text::{Lazy, Text};
-use crate::typed::Benched;
 use heardof_core::describe::DescribeError;
 use heardof_core::ir::Algorithm;
 use heardof_core::value::digest_bytes;
 use heardof_core::{Described, Machine, Native};
+use heardof_drivers::text::{Lazy, Text};
+use heardof_drivers::typed::{Benched, Of};
 use heardof_reader::File;
 use std::fmt;
 use std::path::Path;
-use std::sync::OnceLock;
 
-/// The algorithms of a command line, in the order they were added, and what `demo` shows of them.
+/// The algorithms of a command line, in the order they were added.
+///
+/// ```
+/// let registry = heardof::cli::Registry::new().with::<heardof_algorithms::OneThirdRule<u8>>();
+/// ```
 #[derive(Default)]
 pub struct Registry {
     entries: Vec<Entry>,
-    demos: Vec<&'static [&'static str]>,
-    reasons: Vec<(&'static str, &'static str)>,
-    gaps: Vec<(&'static str, &'static str)>,
-    ways: &'static str,
-    listing: &'static str,
-    errors: Vec<DescribeError>,
-    benched: Vec<Benched>,
-    wraps: bool,
     /// Those that were read from files, apart from the others: `--all` does not mean them.
     read: Vec<Entry>,
-    problems: &'static str,
-    texts: Vec<Text>,
+    errors: Vec<DescribeError>,
+    wraps: bool,
+    catalogue: Catalogue,
+}
+
+/// The algorithms that a program embeds as source, and their data.
+#[derive(Default)]
+pub struct Catalogue {
+    /// The text of the problems that algorithms may take over, such as `Consensus`.
+    pub problems: &'static str,
+    /// The correct algorithms. One may use another.
+    pub algorithms: &'static [Text],
+    /// Modules of `heardof_algorithms` that files may use. Each has only a generic algorithm, which
+    /// no command takes without type arguments.
+    pub generic: &'static [Text],
+    /// The wrong variants, by folder.
+    pub wrong: &'static [&'static [Text]],
+    /// The rows that [`current_listing`](crate::current_listing) has returned, so that `list` reads
+    /// no algorithm. It ignores them if a text has changed since.
+    pub listing: &'static str,
+    /// What `prove` tries first: the file that `prove --ways` wrote.
+    pub ways: &'static str,
+    /// The command lines that `demo` runs, such as `check one_third_rule`.
+    pub demos: &'static [&'static str],
+    /// The compiled algorithms that `bench` puts under load.
+    pub benched: Vec<Benched>,
+}
+
+impl Catalogue {
+    fn texts(&self) -> impl Iterator<Item = &'static Text> {
+        self.algorithms.iter().chain(self.generic).chain(self.wrong.iter().copied().flatten())
+    }
+
+    fn text(&self, name: &str) -> Option<&'static Text> {
+        self.texts().find(|text| text.name == name)
+    }
+}
+
+impl From<Catalogue> for Registry {
+    fn from(catalogue: Catalogue) -> Registry {
+        let mut entries = vec![];
+        for texts in [&catalogue.algorithms].into_iter().chain(catalogue.wrong) {
+            for text in *texts {
+                let program = Lazy::of(*text, texts, catalogue.problems);
+                let entry =
+                    Entry::new(text.name.into(), Box::new(program.clone()), Box::new(program));
+                entries.push(Entry { wrong: text.wrong, ..entry });
+            }
+        }
+        Registry { entries, catalogue, ..Registry::default() }
+    }
 }
 
 impl fmt::Debug for Registry {
@@ -40,9 +85,6 @@ impl fmt::Debug for Registry {
         f.debug_list().entries(&self.entries).finish()
     }
 }
-
-const WRONG: &str = "this is a wrong variant, kept as test data for `check` and `prove`: it \
-                     cannot be run or simulated";
 
 impl Registry {
     /// No algorithm.
@@ -53,6 +95,7 @@ impl Registry {
     /// Tells how the algorithms were compiled: `probe` is `|zero| zero - 1`, written in the crate
     /// that has them. Where that does not panic the build has no overflow checks, and `check`
     /// refuses to run compiled functions that might wrap unnoticed.
+    #[doc(hidden)]
     #[must_use]
     pub fn built_like(mut self, probe: fn(u64) -> u64) -> Self {
         // The probe would end the program, and so would an overflow in a compiled function.
@@ -68,148 +111,58 @@ impl Registry {
     }
 
     /// Whether arithmetic of the compiled functions wraps.
-    pub fn wraps(&self) -> bool {
+    pub(crate) fn wraps(&self) -> bool {
         self.wraps
     }
 
     /// Adds an algorithm under the name of its type in snake case.
     #[must_use]
-    pub fn with<P: Described>(self) -> Self {
-        self.add::<P>(None, Box::new(crate::typed::Of::<P>::default()))
-    }
-
-    /// Adds algorithms that are not compiled. Add the problems that they inherit first:
-    /// [`Registry::with_problems`].
-    #[must_use]
-    pub fn with_texts(mut self, texts: &'static [Text]) -> Self {
-        self.texts.extend(texts);
-        for text in texts {
-            let program = Lazy::of(*text, texts, self.problems);
-            let (machine, typed) = (Box::new(program.clone()), Box::new(program));
-            self.entries.push(Entry {
-                name: text.name.into(),
-                wrong: text.wrong,
-                machine,
-                typed,
-                file: None,
-                sources: vec![],
-                is_compiled: false,
-                known: OnceLock::new(),
-                components: OnceLock::new(),
-                derived: None,
-            });
-            self.reasons.extend((!text.reasons.is_empty()).then_some((text.name, text.reasons)));
-            self.gaps.extend(text.gap.map(|why| (text.name, why)));
+    pub fn with<P: Described>(mut self) -> Self {
+        match Native::<P>::new() {
+            Ok(native) => {
+                let name = native.algorithm().name.clone();
+                let entry = Entry::new(name, Box::new(native), Box::new(Of::<P>::default()));
+                self.entries.push(Entry { is_compiled: true, ..entry });
+            }
+            Err(error) => self.errors.push(error),
         }
-        self
-    }
-
-    /// Adds a module of `heardof_algorithms` that files may use. It has only a generic algorithm,
-    /// which no command takes without type arguments.
-    #[must_use]
-    pub fn with_generic(mut self, text: Text) -> Self {
-        self.texts.push(text);
-        self
-    }
-
-    /// Adds an algorithm for checker and prover only: `why` is what `simulate`, `cluster` and `run`
-    /// say of it.
-    #[must_use]
-    pub fn with_text<P: Described>(self, why: &'static str) -> Self {
-        self.add::<P>(None, Box::new(crate::typed::Unsimulated(why)))
-    }
-
-    /// Adds a wrong variant of an algorithm, and says what is wrong with it. It is checked and
-    /// proved, and neither run nor simulated: that would take longer to compile than all the rest.
-    /// `list` shows it apart, and `--all` leaves it out.
-    #[must_use]
-    pub fn with_wrong<P: Described>(self, why: &'static str) -> Self {
-        self.add::<P>(Some(why), Box::new(crate::typed::Unsimulated(WRONG)))
-    }
-
-    /// The same, simulated and run too.
-    #[must_use]
-    pub fn with_wrong_simulated<P: Described>(self, why: &'static str) -> Self {
-        self.add::<P>(Some(why), Box::new(crate::typed::Of::<P>::default()))
-    }
-
-    /// Adds a command line to what `demo` runs, such as `&["check", "one_third_rule"]`.
-    #[must_use]
-    pub fn with_demo(mut self, command: &'static [&'static str]) -> Self {
-        self.demos.push(command);
-        self
-    }
-
-    /// Adds the written reasons of the mutants of an algorithm that survive: lines
-    /// `<mutant id> = <reason>`.
-    #[must_use]
-    pub fn with_reasons(mut self, algorithm: &'static str, text: &'static str) -> Self {
-        self.reasons.push((algorithm, text));
-        self
-    }
-
-    /// Says why an algorithm is not proved for every n yet, and what was checked instead: `list`
-    /// shows it, and `prove --all` leaves it out and says so.
-    #[must_use]
-    pub fn with_gap(mut self, algorithm: &'static str, why: &'static str) -> Self {
-        self.gaps.push((algorithm, why));
         self
     }
 
     /// Why an algorithm is not proved for every n, if it is not.
     pub fn gap(&self, algorithm: &str) -> Option<&'static str> {
-        self.gaps.iter().find(|(name, _)| *name == algorithm).map(|(_, why)| *why)
+        self.catalogue.text(algorithm)?.gap
     }
 
-    /// What `prove` tries first: the file that `prove --ways` wrote.
-    #[must_use]
-    pub fn with_ways(mut self, text: &'static str) -> Self {
-        self.ways = text;
-        self
+    /// See [`Catalogue::ways`].
+    pub(crate) fn ways(&self) -> &'static str {
+        self.catalogue.ways
     }
 
-    /// That file; empty if there is none.
-    pub fn ways(&self) -> &'static str {
-        self.ways
-    }
-
-    /// Gives `list` the rows that [`Registry::current_listing`] has returned, so that it reads no
-    /// algorithm. It ignores them if a text has changed since.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_listing(mut self, text: &'static str) -> Self {
-        self.listing = text;
-        self
-    }
-
-    /// That text; empty if there is none.
+    /// See [`Catalogue::listing`].
     pub(crate) fn listing(&self) -> &'static str {
-        self.listing
+        self.catalogue.listing
     }
 
     /// Identifies the embedded algorithms and problems.
     pub(crate) fn digest_of_texts(&self) -> u64 {
-        let parts =
-            self.texts.iter().flat_map(|text| [text.name, text.text]).chain([self.problems]);
+        let parts = self
+            .catalogue
+            .texts()
+            .flat_map(|text| [text.name, text.text])
+            .chain([self.catalogue.problems]);
         let digests = parts.flat_map(|part| digest_bytes(part.as_bytes()).to_le_bytes());
         digest_bytes(&Vec::from_iter(digests))
     }
 
-    /// Adds an algorithm to those that `bench` puts under load.
-    #[must_use]
-    pub fn with_bench(mut self, benched: Benched) -> Self {
-        self.benched.push(benched);
-        self
-    }
-
     /// The algorithms that can be put under load.
-    pub fn benched(&self) -> &[Benched] {
-        &self.benched
+    pub(crate) fn benched(&self) -> &[Benched] {
+        &self.catalogue.benched
     }
 
-    /// The reasons of an algorithm; empty if none were added.
+    /// Why mutants of an algorithm survive; empty if nothing is written.
     pub fn reasons(&self, algorithm: &str) -> &'static str {
-        self.reasons.iter().find(|(name, _)| *name == algorithm).map_or("", |(_, text)| text)
+        self.catalogue.text(algorithm).map_or("", |text| text.reasons)
     }
 
     /// The same for an algorithm that may have been read. Reasons are about one text: a file with
@@ -224,33 +177,35 @@ impl Registry {
     }
 
     /// Gives the text of the problems that files may take over, such as `Consensus`.
+    #[doc(hidden)]
     #[must_use]
     pub fn with_problems(mut self, text: &'static str) -> Self {
-        self.problems = text;
+        self.catalogue.problems = text;
         self
     }
 
     /// That text.
     pub(crate) fn problems(&self) -> &'static str {
-        self.problems
+        self.catalogue.problems
     }
 
     /// The text of an embedded algorithm, if `path` is its module in the catalogue.
     pub(crate) fn module(&self, path: &Path) -> Option<&'static str> {
         let file = path.strip_prefix(heardof_reader::CATALOGUE).ok()?.to_str()?;
         let name = file.strip_suffix(".rs")?;
-        self.texts
-            .iter()
-            .find(|text| text.name == name && text.wrong.is_none())
-            .map(|text| text.text)
+        self.catalogue.text(name).filter(|text| text.wrong.is_none()).map(|text| text.text)
     }
 
     /// The files of an algorithm. A compiled one has none.
     pub(crate) fn files(&self, entry: &Entry) -> Vec<File> {
         let file = |(path, text): &(String, String)| File { path: path.into(), text: text.clone() };
-        match self.texts.iter().find(|text| text.name == outermost(&entry.name)) {
+        match self.catalogue.text(outermost(&entry.name)) {
             Some(text) if entry.sources.is_empty() && !entry.is_compiled => {
-                text.reading(&self.texts, self.problems).files
+                text.reading(
+                    &Vec::from_iter(self.catalogue.texts().copied()),
+                    self.catalogue.problems,
+                )
+                .files
             }
             _ => entry.sources.iter().map(file).collect(),
         }
@@ -269,22 +224,12 @@ impl Registry {
         sources: Vec<(String, String)>,
     ) {
         let text = Lazy::read(&algorithm);
-        self.read.push(Entry {
-            name: algorithm.name,
-            wrong: None,
-            machine: Box::new(text.clone()),
-            typed: Box::new(text),
-            file: Some(file),
-            sources,
-            is_compiled: false,
-            known: OnceLock::new(),
-            components: OnceLock::new(),
-            derived: None,
-        });
+        let entry = Entry::new(algorithm.name, Box::new(text.clone()), Box::new(text));
+        self.read.push(Entry { file: Some(file), sources, ..entry });
     }
 
     /// The algorithms that these words mean: a name means one, a file all that are in it.
-    pub fn named(&self, words: &[String]) -> Result<Vec<&Entry>, Failure> {
+    pub(crate) fn named(&self, words: &[String]) -> Result<Vec<&Entry>, Failure> {
         let mut found = vec![];
         for word in words {
             if let Some((outer, field)) = split_component(word) {
@@ -317,7 +262,7 @@ impl Registry {
     }
 
     /// The one algorithm that this word means, to be run.
-    pub fn running(&self, word: &str) -> Result<&Entry, Failure> {
+    pub(crate) fn running(&self, word: &str) -> Result<&Entry, Failure> {
         let found = self.named(&[word.to_string()])?;
         let [entry] = found.as_slice() else {
             let names: Vec<&str> = found.iter().map(|entry| entry.argument()).collect();
@@ -327,32 +272,6 @@ impl Registry {
             )));
         };
         entry.cannot_run().map_or(Ok(entry), |why| Err(Failure::usage(why)))
-    }
-
-    fn add<P: Described>(
-        mut self,
-        wrong: Option<&'static str>,
-        typed: Box<dyn crate::typed::Typed>,
-    ) -> Self {
-        match Native::<P>::new() {
-            Ok(native) => {
-                let name = native.algorithm().name.clone();
-                self.entries.push(Entry {
-                    name,
-                    wrong,
-                    machine: Box::new(native),
-                    typed,
-                    file: None,
-                    sources: vec![],
-                    is_compiled: true,
-                    known: OnceLock::new(),
-                    components: OnceLock::new(),
-                    derived: None,
-                });
-            }
-            Err(error) => self.errors.push(error),
-        }
-        self
     }
 
     /// The algorithms.
@@ -366,10 +285,15 @@ impl Registry {
     }
 
     /// What `demo` runs: what was registered for it, else a check and a cluster of each algorithm.
-    pub fn demos(&self) -> Vec<Vec<String>> {
+    pub(crate) fn demos(&self) -> Vec<Vec<String>> {
         let owned = |words: &[&str]| words.iter().map(|w| w.to_string()).collect::<Vec<_>>();
-        if !self.demos.is_empty() {
-            return self.demos.iter().map(|d| owned(d)).collect();
+        if !self.catalogue.demos.is_empty() {
+            return self
+                .catalogue
+                .demos
+                .iter()
+                .map(|line| line.split(' ').map(String::from).collect())
+                .collect();
         }
         self.right()
             .flat_map(|e| [owned(&["check", &e.name]), owned(&["cluster", &e.name])])

@@ -77,7 +77,7 @@ pub fn read(path: &Path) -> Result<String, Failure> {
     std::fs::File::open(path)
         .and_then(|file| file.take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes))
         .map_err(|error| text::Malformed::whole(error.to_string()))
-        .and_then(|_| text::decode(bytes))
+        .and_then(|_| text::decode(&bytes))
         .map_err(|error| malformed(path, &error))
 }
 

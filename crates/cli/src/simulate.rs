@@ -11,12 +11,12 @@ use crate::check::threads;
 use crate::registry::{Entry, Registry};
 use crate::run::assumed;
 use crate::show::{grouped, json, now, program, spinner, table};
-use crate::typed::{Campaign, VALUES};
 use crate::{Failure, Verdict, derived};
 use drawn::Album;
 use heardof_check::run::role_sizes;
 use heardof_core::process::Faults;
 use heardof_core::{Bounds, MAX_PROCESSES};
+use heardof_drivers::typed::{Campaign, VALUES};
 use heardof_node::faulty::Lie;
 use heardof_sim::campaign::{MAX_CHOICES, open_parameters};
 use heardof_sim::{Condition, Failure as Wrong, FaultKind, Judged, Plan, Swarm, Tally, What};
@@ -270,12 +270,7 @@ fn one(
             .iter()
             .filter(|kind| judged.outcome.fired.times(**kind) > 0)
             .map(|kind| format!("{kind} {}", judged.outcome.fired.times(*kind)))
-            .chain(
-                runs.coverage
-                    .iter()
-                    .flat_map(|coverage| &coverage.lies)
-                    .map(|(lie, times)| format!("{lie} {times}")),
-            )
+            .chain(runs.coverage.lies.iter().map(|(lie, times)| format!("{lie} {times}")))
             .collect();
         println!("fired: {}", if fired.is_empty() { "nothing".into() } else { fired.join(", ") });
         println!(
@@ -334,11 +329,7 @@ fn print(subject: &Subject<'_>, runs: &Runs, swarm: &Swarm, seconds: f64, thread
             grouped(tally.fired.times(*kind).into()),
         ]);
     }
-    rows.extend(
-        runs.coverage
-            .iter()
-            .flat_map(|coverage| subject.lies.iter().map(|lie| lies::row(coverage, *lie))),
-    );
+    rows.extend(subject.lies.iter().map(|lie| lies::row(&runs.coverage, *lie)));
     if rows.len() > 1 {
         print!("{}", table(&rows));
     }

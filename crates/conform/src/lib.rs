@@ -1,4 +1,5 @@
-//! Tests an implementation against an algorithm, without I/O. **No stable API**: use `heardof-cli`.
+//! Tests an implementation against an algorithm, without I/O.
+//! This crate is internal, and has no stable API.
 //!
 //! A test is what one process is given in one run. Example: a broker gets `Produce` and then `End`,
 //! and has to answer with the next epoch.

@@ -13,7 +13,6 @@ const VERSION: u32 = 1;
 
 /// Why a line is no answer.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum Malformed {
     /// It is not JSON, or no object.
     #[error("expected one JSON object on a line ({0}); write logs to standard error")]
@@ -84,7 +83,6 @@ pub(crate) fn reply(
     call: Call,
     line: &str,
 ) -> Result<Reply, Malformed> {
-    let line = line.trim_start_matches('\u{feff}');
     let object: Map<String, Value> = serde_json::from_str(line).map_err(Malformed::NoObject)?;
     if let Some(key) = repeated_key(line) {
         return Err(Malformed::Key(key, "each key only once in an object"));

@@ -52,7 +52,6 @@ pub struct Observer<'a> {
 
 /// Why there is no suite.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum Error {
     /// The checker refuses the algorithm or the bounds.
     #[error("{0}")]
@@ -70,20 +69,8 @@ pub enum Error {
 
 impl Suite {
     /// Generates the suite, with at most `max_late` late messages in a run or as many as the
-    /// algorithm declares. `progress` gets the number of processes and of the runs so far.
+    /// algorithm declares.
     pub fn generate(
-        model: (&Model<'_>, &Subject),
-        mutants: &Mutants,
-        plan: &Plan,
-        max_late: Option<u8>,
-        progress: &dyn Fn(usize, usize),
-    ) -> Result<Suite, Error> {
-        let observer = Observer { progress, used_time: &|| 0.0 };
-        Suite::generate_observed(model, mutants, plan, max_late, observer)
-    }
-
-    /// The same, within the time of `observer`.
-    pub fn generate_observed(
         (model, subject): (&Model<'_>, &Subject),
         mutants: &Mutants,
         plan: &Plan,

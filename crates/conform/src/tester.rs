@@ -97,11 +97,6 @@ impl<'a> Tester<'a> {
         &self.tally
     }
 
-    /// The failure with the fewest rounds.
-    pub fn failed(&self) -> Option<&Failed> {
-        self.failures.first()
-    }
-
     /// The earliest failure of each function and part. The one with the fewest rounds is the first.
     pub fn failures(&self) -> &[Failed] {
         &self.failures

@@ -1,4 +1,5 @@
-//! The code of the commands that runs in an event loop. **No stable API**: use `heardof-cli`.
+//! The code of the commands that runs in an event loop.
+//! This crate is internal, and has no stable API.
 //!
 //! Node and simulator are generic over the algorithm. [`typed`] erases that type, and [`text`]
 //! instantiates them once for all algorithms that are read from source. Release builds optimise this

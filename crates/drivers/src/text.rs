@@ -18,7 +18,7 @@ use heardof_net::{
 };
 use heardof_node::InstanceId;
 use heardof_node::faulty::Lie;
-use heardof_sim::{Condition, Coverage, Judged, Liars, Plan, Tally, What};
+use heardof_sim::{Coverage, Judged, Liars, Plan, Tally, What};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
@@ -26,15 +26,15 @@ use std::sync::{Arc, LazyLock};
 /// An algorithm of a program, and what belongs to it.
 #[derive(Clone, Copy, Debug)]
 pub struct Text {
-    #[doc(hidden)]
+    /// Its type in snake case.
     pub name: &'static str,
-    #[doc(hidden)]
+    /// The source of its file.
     pub text: &'static str,
-    #[doc(hidden)]
+    /// See [`Text::reasons()`].
     pub reasons: &'static str,
-    #[doc(hidden)]
+    /// See [`Text::gap()`].
     pub gap: Option<&'static str>,
-    #[doc(hidden)]
+    /// See [`Text::wrong()`].
     pub wrong: Option<&'static str>,
 }
 
@@ -57,7 +57,6 @@ impl Text {
         Text { wrong: Some(why), ..self }
     }
     /// Reads it, and the texts `beside` it that it uses.
-    #[doc(hidden)]
     pub fn reading(self, beside: &[Text], problems: &str) -> heardof_reader::Reading {
         let named = |path: &Path| beside.iter().find(|text| path.to_str() == Some(&text.path()));
         let load = |path: &Path| {
@@ -113,7 +112,7 @@ impl Lazy {
         **self.0
     }
     fn run<T>(&self, work: impl FnOnce(&Of<TextProcess>) -> T) -> T {
-        self.program().in_force(|| work(&Of::fixing(self.1.clone())))
+        self.program().in_force(|| work(&Of::new(self.1.clone())))
     }
 }
 
@@ -171,14 +170,8 @@ impl Typed for Lazy {
     ) -> Result<Findings, ReplayError> {
         Lazy::run(self, |of| of.replay(replayer, traces, fingerprint))
     }
-    fn simulate(&self, campaign: &Campaign<'_>) -> Result<Tally, Failure> {
+    fn simulate(&self, campaign: &Campaign<'_>) -> Result<(Tally, Coverage), Failure> {
         Lazy::run(self, |of| of.simulate(campaign))
-    }
-    fn simulate_with_coverage(
-        &self,
-        campaign: &Campaign<'_>,
-    ) -> Result<(Tally, Option<Coverage>), Failure> {
-        Lazy::run(self, |of| of.simulate_with_coverage(campaign))
     }
     fn shrink(&self, plan: &Plan, what: What, campaign: &Campaign<'_>) -> Result<Judged, Failure> {
         Lazy::run(self, |of| of.shrink(plan, what, campaign))
@@ -191,32 +184,17 @@ impl Typed for Lazy {
         plan: &Plan,
         instance: usize,
         campaign: &Campaign<'_>,
-    ) -> Result<(Vec<Trace>, Vec<bool>), Failure> {
-        Lazy::run(self, |of| of.traces(plan, instance, campaign))
-    }
-    fn traces_with_forgeries(
-        &self,
-        plan: &Plan,
-        instance: usize,
-        campaign: &Campaign<'_>,
     ) -> Result<(Vec<Trace>, Vec<bool>, Forgeries), Failure> {
-        Lazy::run(self, |of| of.traces_with_forgeries(plan, instance, campaign))
+        Lazy::run(self, |of| of.traces(plan, instance, campaign))
     }
     fn liars(&self, plan: &Plan) -> Liars {
         Lazy::run(self, |of| of.liars(plan))
     }
-    fn with_lies(&self, lies: &[Lie]) -> Option<Box<dyn Typed>> {
-        Some(Box::new(Lazy(self.0.clone(), Fixed { lies: Some(lies.to_vec()), ..self.1.clone() })))
+    fn fixed(&self) -> &Fixed {
+        &self.1
     }
-    fn with_parameters(&self, fixed: &[(String, Datum)]) -> Option<Box<dyn Typed>> {
-        Some(Box::new(Lazy(self.0.clone(), Fixed { parameters: fixed.to_vec(), ..self.1.clone() })))
-    }
-    fn with_progress(&self, conditions: &[Condition]) -> Option<Box<dyn Typed>> {
-        let conditions = Some(conditions.to_vec());
-        Some(Box::new(Lazy(self.0.clone(), Fixed { conditions, ..self.1.clone() })))
-    }
-    fn with_rounds(&self, rounds: usize) -> Option<Box<dyn Typed>> {
-        Some(Box::new(Lazy(self.0.clone(), Fixed { rounds, ..self.1.clone() })))
+    fn fixing(&self, fixed: Fixed) -> Box<dyn Typed> {
+        Box::new(Lazy(self.0.clone(), fixed))
     }
     fn takes_load(&self) -> bool {
         true

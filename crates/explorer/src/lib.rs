@@ -1,4 +1,5 @@
-//! Pictures of runs, scenarios, reports, and the explorer. **No stable API**: use `heardof-cli`.
+//! Pictures of runs, scenarios, reports, and the explorer.
+//! This crate is internal, and has no stable API.
 //!
 //! This crate turns values into text. It opens no file or socket and reads no clock: an
 //! [`explore::Host`] does that for it.

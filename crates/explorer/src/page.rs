@@ -22,7 +22,7 @@ mod terse;
 use sequence::Sequence;
 use story::{Run, Story};
 use svg::{DECISIONS, Drawing, PALETTE};
-pub use svg::{STYLE as PICTURE_STYLE, cut, escaped, grouped};
+pub use svg::{cut, escaped, grouped};
 pub use terse::{added, terse};
 
 /// How many rounds of a run are shown.

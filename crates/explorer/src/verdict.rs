@@ -28,7 +28,7 @@ impl Verdict {
             _ => Verdict::Holds,
         }
     }
-    #[doc(hidden)]
+    /// `Holds` or `Violated`.
     pub fn of(holds: bool) -> Verdict {
         if holds { Verdict::Holds } else { Verdict::Violated }
     }

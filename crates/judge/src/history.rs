@@ -30,7 +30,6 @@ const TURN: u64 = 100_000;
 
 /// What a history shows.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Report {
     /// The calls that have not failed.
     pub calls: Counts,
@@ -46,7 +45,6 @@ pub struct Report {
 
 /// How many calls there are.
 #[derive(Default, Debug)]
-#[non_exhaustive]
 pub struct Counts {
     /// With an answer.
     pub answered: usize,
@@ -72,7 +70,6 @@ impl Counts {
 
 /// The verdict on a history.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Outcome {
     /// Some order explains the calls of each key.
     Linearizable,
@@ -84,7 +81,6 @@ pub enum Outcome {
 
 /// Calls of one key that cannot be ordered.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Violation {
     /// Their key.
     pub key: Option<String>,

@@ -1,4 +1,5 @@
-//! Judges what a real system has recorded, without I/O. **No stable API**: use `heardof-cli`.
+//! Judges what a real system has recorded, without I/O.
+//! This crate is internal, and has no stable API.
 //!
 //! Example: a client writes 1, and another one then reads 0. No order of the two calls explains that.
 //!

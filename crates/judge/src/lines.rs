@@ -18,7 +18,6 @@ pub struct File {
 
 /// A line of one of the files.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[non_exhaustive]
 pub struct Line {
     /// The index of the file.
     pub file: usize,
@@ -28,7 +27,6 @@ pub struct Line {
 
 /// The lines that contain no record.
 #[derive(Default, Debug)]
-#[non_exhaustive]
 pub struct Skipped {
     /// How many are about something else. Blank ones do not count.
     pub others: usize,
@@ -38,7 +36,6 @@ pub struct Skipped {
 
 /// Why the files cannot be judged.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Malformed {
     /// `None` if no single line is to blame.
     pub line: Option<Line>,
@@ -48,7 +45,6 @@ pub struct Malformed {
 
 /// What is wrong with a file.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum Problem {
     /// It has another encoding.
     #[error("the file is in UTF-16; save it as UTF-8")]
@@ -76,26 +72,21 @@ impl File {
     /// Other log lines may be in any encoding, so only a record with invalid UTF-8 is an error.
     ///
     /// # Errors
-    /// If it is in UTF-16.
-    pub fn new(name: String, bytes: Vec<u8>) -> Result<File, Problem> {
-        let has_mark = bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff]);
-        if has_mark || bytes.iter().take(2).any(|byte| *byte == 0) {
+    /// If it is in UTF-16 without a byte order mark.
+    pub fn new(name: String, bytes: &[u8]) -> Result<File, Problem> {
+        let (text, ..) = encoding_rs::UTF_8.decode(bytes);
+
+        // Such a file can be valid UTF-8, but every other character is then NUL.
+        if text.chars().take(2).any(|c| c == '\0') {
             return Err(Problem::Utf16);
         }
-
-        let text = String::from_utf8(bytes)
-            .unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned());
-        Ok(File { name, text })
-    }
-
-    /// How messages call it.
-    pub fn name(&self) -> &str {
-        &self.name
+        Ok(File { name, text: text.into_owned() })
     }
 
     /// The lines that are not blank. `index` is that of this file.
     pub(crate) fn lines(&self, index: usize) -> impl Iterator<Item = (Line, &str)> {
-        // A file system may fill the lost end of a file with zeros.
+        // A file system may fill the lost end of a file with zeros, and concatenated files have a
+        // byte order mark each.
         let is_blank = |c: char| c.is_whitespace() || c == '\0' || c == '\u{feff}';
         let numbered =
             self.text.lines().zip(1..).map(move |(text, number)| {

@@ -30,7 +30,6 @@ pub use tracker::{MAX_STATES, Rejection};
 
 /// What the logs show.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Report {
     /// The number of events of each process.
     pub events: Vec<usize>,
@@ -52,7 +51,6 @@ pub struct Report {
 
 /// The verdict on logs.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Outcome {
     /// A run explains them, and has the properties.
     Explained,

@@ -423,7 +423,7 @@ fn values(sort: &Sort, bounds: &Bounds) -> Vec<Datum> {
         return sort.enumerate(bounds);
     }
 
-    let mut random = Random(0);
+    let mut random = Random::new(0);
     let mut below = |bound: u64| random.below(bound as usize) as u64;
     (0..DRAWN_VALUES).filter_map(|_| sort.draw(bounds.n, &mut below)).collect()
 }

@@ -3,22 +3,25 @@
 //! Worked example: a function of a state (12 of them) and a coin has the space `[12, 2]`; its case
 //! 17 is `[5, 1]`.
 
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 /// Cases that one thread takes at a time.
 const CHUNK: u64 = 20_000;
 
-/// SplitMix64: a fixed sequence, so that a failure can be run again.
-pub struct Random(pub u64);
+/// A fixed sequence, so that a failure can be run again.
+pub struct Random(SplitMix64);
 
 impl Random {
+    pub fn new(seed: u64) -> Random {
+        Random(SplitMix64::seed_from_u64(seed))
+    }
+
     /// The next number, in `0..bound`.
     pub fn below(&mut self, bound: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let z = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        ((z ^ (z >> 31)) % bound as u64) as usize
+        (self.0.next_u64() % bound as u64) as usize
     }
 }
 
@@ -88,7 +91,8 @@ impl Cases<'_> {
     /// The number of comparisons.
     fn chunk(&self, chunk: u64) -> Result<u64, String> {
         let (start, end) = (chunk * CHUNK, ((chunk + 1) * CHUNK).min(self.count()));
-        let (mut random, mut point, mut made) = (Random(chunk.wrapping_add(self.limit)), vec![], 0);
+        let (mut random, mut point, mut made) =
+            (Random::new(chunk.wrapping_add(self.limit)), vec![], 0);
         for index in start..end {
             if self.sampled() {
                 point.clear();

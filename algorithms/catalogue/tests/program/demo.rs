@@ -2,6 +2,7 @@
 
 use crate::files::{folder, run};
 use heardof::cli::{Registry, execute};
+use heardof_cli::Catalogue;
 use heardof_test_support::REPEATABLE;
 use std::process::Command;
 
@@ -37,11 +38,10 @@ fn five_results_take_about_forty_lines() {
 #[test]
 fn only_a_failure_has_its_whole_report_unless_all_are_requested() {
     if let Ok(line) = std::env::var(ARGUMENTS) {
-        let registry = Registry::new()
+        let demos = &["check otr_half -n 3 --shallow", "check one_third_rule -n 3 --shallow"];
+        let registry = Registry::from(Catalogue { demos, ..Catalogue::default() })
             .with::<heardof_algorithms::OneThirdRule<u8>>()
-            .with::<heardof_algorithms::newcomer::OtrHalf<u8>>()
-            .with_demo(&["check", "otr_half", "-n", "3", "--shallow"])
-            .with_demo(&["check", "one_third_rule", "-n", "3", "--shallow"]);
+            .with::<heardof_algorithms::newcomer::OtrHalf<u8>>();
         return println!("{:?}", execute(&registry, &Vec::from_iter(line.split(' '))));
     }
 

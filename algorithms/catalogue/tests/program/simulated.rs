@@ -1,7 +1,7 @@
 //! The catalogue under every fault: no run of a right algorithm fails, and runs of wrong ones do.
 
 use heardof_catalogue::registry;
-use heardof_cli::typed::Campaign;
+use heardof_cli::Campaign;
 use heardof_core::ir;
 use heardof_core::ir::lifetime::{Lifetime, promises_outputs};
 use heardof_sim::{FaultKind, Swarm, Tally, What};
@@ -16,7 +16,7 @@ fn with(name: &str, swarm: Swarm, seeds: u64, threads: usize) -> Tally {
     let registry = registry();
     let entry = registry.find(name).expect("it is registered");
     let campaign = Campaign { swarm, seeds: 0..seeds, threads, going: &|_| true };
-    entry.typed.simulate(&campaign).unwrap_or_else(|why| panic!("{name}: {why}"))
+    entry.typed.simulate(&campaign).unwrap_or_else(|why| panic!("{name}: {why}")).0
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn what_failed_once_does_not_again() {
     for (name, slots, seed) in RUNS {
         let (registry, swarm) = (registry(), Swarm { slots, ..Swarm::default() });
         let campaign = Campaign { swarm, seeds: seed..seed + 1, threads: 1, going: &|_| true };
-        let tally = registry
+        let (tally, _) = registry
             .find(name)
             .expect("it is registered")
             .typed

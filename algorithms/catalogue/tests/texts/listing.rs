@@ -7,7 +7,7 @@ const BLESS: &str = "BLESS=1 cargo test --test texts listing -- --include-ignore
 #[test]
 #[ignore = "slow"]
 fn the_stored_rows_are_true() {
-    let listing = heardof_catalogue::registry().current_listing();
+    let listing = heardof_cli::current_listing(&heardof_catalogue::registry());
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/list.txt");
     if std::env::var_os("BLESS").is_some() {
         std::fs::write(&path, &listing).expect("the file can be written");

@@ -1,7 +1,6 @@
 //! The wrong variants are test data: each must have a text that the tools can read, be known by
 //! name, and say in a line what is wrong.
 
-use heardof::cli::Registry;
 use heardof_check::{Options, Values, check, induction};
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::Moment;
@@ -57,7 +56,7 @@ fn each_has_a_text() {
         ("two_phase_commit_timeout", 3),
         ("zyzzyva", 2),
     ];
-    let registry = heardof_catalogue::published(Registry::new());
+    let registry = heardof_catalogue::published();
     let registered: Vec<(&str, usize)> = registry
         .entries()
         .iter()
@@ -73,7 +72,7 @@ fn each_has_a_text() {
 
 #[test]
 fn each_says_in_a_line_what_is_wrong() {
-    let registry = heardof_catalogue::published(Registry::new());
+    let registry = heardof_catalogue::published();
     assert!(registry.error().is_none());
     assert_eq!(registry.right().count(), 0);
     for entry in registry.entries() {
@@ -160,7 +159,7 @@ const REFUTED_TOO: [(&str, &str, usize); 7] = [
 #[test]
 #[ignore = "slow"]
 fn each_is_refuted() {
-    let registry = heardof_catalogue::published(Registry::new());
+    let registry = heardof_catalogue::published();
     for (name, by_induction, n, property) in FOUND {
         let entry = registry.find(name).unwrap_or_else(|error| panic!("{error}"));
         let options = Options { n: Some(1..=n), threads: 2, ..Options::default() };
@@ -189,7 +188,7 @@ fn each_is_refuted() {
 #[test]
 #[ignore = "slow"]
 fn errors_in_collections_break_a_property() {
-    let registry = heardof_catalogue::published(Registry::new());
+    let registry = heardof_catalogue::published();
     for (name, n, phases, values, property) in BOUNDED {
         let entry = registry.find(name).unwrap_or_else(|error| panic!("{error}"));
         let options = Options {
@@ -212,7 +211,7 @@ fn errors_in_collections_break_a_property() {
 #[test]
 #[ignore = "slow"]
 fn a_byzantine_process_breaks_ibft_and_zyzzyva() {
-    let registry = heardof_catalogue::published(Registry::new());
+    let registry = heardof_catalogue::published();
     for (name, n, phases, property) in BYZANTINE {
         let entry = registry.find(name).unwrap_or_else(|error| panic!("{error}"));
         let parameters = vec![("f".to_string(), Datum::nat(1))];
@@ -260,7 +259,7 @@ fn what_takes_many_processes_is_refuted_by_the_prover() {
 #[test]
 #[ignore = "slow"]
 fn the_published_invariant_breaks_in_three_rounds() {
-    let registry = heardof_catalogue::published(Registry::new());
+    let registry = heardof_catalogue::published();
     let entry = registry.find("last_voting_published").unwrap_or_else(|error| panic!("{error}"));
     let report = induction(
         &*entry.machine,
@@ -289,7 +288,7 @@ fn the_published_invariant_breaks_in_three_rounds() {
 #[test]
 fn a_threshold_lowered_by_alpha_breaks_agreement_with_twelve_processes() {
     const N: usize = 12;
-    let registry = heardof_catalogue::published(Registry::new());
+    let registry = heardof_catalogue::published();
     let machine =
         &registry.find("ate_low_threshold").unwrap_or_else(|error| panic!("{error}")).machine;
     let parameters =

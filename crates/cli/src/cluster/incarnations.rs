@@ -13,6 +13,8 @@ use super::progress::Commits;
 use crate::Failure;
 use heardof_drivers::json_values::{Reader, to_json};
 use heardof_sim::{Chance, LogOutput};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -98,8 +100,8 @@ pub struct Lives<'a> {
     /// How many more are killed to come back, and when the next one is.
     left: u64,
     next: Option<Duration>,
-    /// How many numbers were drawn.
-    drawn: u64,
+    /// What victims and delays are drawn from.
+    random: SplitMix64,
     /// What requests are drawn from.
     requests: Chance,
     /// When the first long-lived process began its rounds.
@@ -129,7 +131,7 @@ impl<'a> Lives<'a> {
             doomed: plan.args.kills.clone(),
             left: plan.args.restarts.unwrap_or(0) as u64,
             next: None,
-            drawn: 0,
+            random: SplitMix64::seed_from_u64(plan.seed),
             requests: Chance::of(plan.seed, 0),
             begun: None,
             closing: None,
@@ -324,7 +326,7 @@ impl<'a> Lives<'a> {
                 now + self.below(spread.unwrap_or(self.plan.args.round_timeout * LONGEST_CALM)),
             );
         } else if self.next.is_some_and(|at| at <= now) {
-            let id = victims[self.draw() as usize % victims.len()];
+            let id = victims[self.random.next_u64() as usize % victims.len()];
             self.left -= 1;
             self.next = None;
             self.kill(id, Struck::ToComeBack);
@@ -373,7 +375,7 @@ impl<'a> Lives<'a> {
                 self.lived.kills.all += 1;
                 self.lived.kills.undecided += u64::from(process.is_undecided());
                 process.crash();
-                let waits = self.draw().is_multiple_of(2);
+                let waits = self.random.next_u64().is_multiple_of(2);
                 let pause = if waits {
                     self.below(self.plan.args.round_timeout * LONGEST_PAUSE)
                 } else {
@@ -388,16 +390,7 @@ impl<'a> Lives<'a> {
     }
 
     fn below(&mut self, longest: Duration) -> Duration {
-        longest.mul_f64(self.draw() as f64 / u64::MAX as f64)
-    }
-
-    /// A number that follows from the seed of the run and how many were drawn before (SplitMix64).
-    fn draw(&mut self) -> u64 {
-        self.drawn += 1;
-        let z = self.plan.seed.wrapping_add(self.drawn.wrapping_mul(0x9e37_79b9_7f4a_7c15));
-        let z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        z ^ (z >> 31)
+        longest.mul_f64(self.random.next_u64() as f64 / u64::MAX as f64)
     }
 
     /// Starts a process, for the first time or again.

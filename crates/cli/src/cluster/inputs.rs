@@ -1,12 +1,12 @@
 //! The inputs of the processes of a local cluster: `--inputs 7,8,9`, or defaults.
 
 use crate::registry::Entry;
-use crate::typed::default_input;
 use crate::{Failure, args};
 use heardof_core::machine::Stuck;
 use heardof_core::process::Faults;
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Machine, Pid, Set, round};
+use heardof_drivers::typed::default_input;
 
 /// The values in a list that was split at every comma, including those inside brackets.
 fn rejoined(pieces: &[String]) -> Vec<String> {

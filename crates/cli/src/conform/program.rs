@@ -6,6 +6,7 @@
 use super::group::Group;
 use crate::Failure;
 use crate::show::now;
+use encoding_rs::UTF_8;
 use std::ffi::OsString;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::process::{Child, Command, ExitStatus, Stdio};
@@ -115,9 +116,9 @@ fn read_line(output: &mut impl BufRead) -> io::Result<Option<String>> {
     let mut bytes = vec![];
     match output.take(MAX_LINE_BYTES + 1).read_until(b'\n', &mut bytes)? as u64 {
         0 => Ok(None),
-        1..=MAX_LINE_BYTES => match String::from_utf8(bytes) {
-            Ok(line) => Ok(Some(line.trim_end().into())),
-            Err(_) => Err(io::Error::other("the answer is not in UTF-8")),
+        1..=MAX_LINE_BYTES => match UTF_8.decode(&bytes) {
+            (line, encoding, false) if encoding == UTF_8 => Ok(Some(line.trim_end().into())),
+            _ => Err(io::Error::other("the answer is not in UTF-8")),
         },
         _ => Err(io::Error::other(format!("the answer exceeds {} MiB", MAX_LINE_BYTES >> 20))),
     }

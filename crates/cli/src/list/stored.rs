@@ -59,7 +59,7 @@ fn parse(line: &'static str) -> Option<(&'static str, Row)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::text::Text;
+    use crate::{Catalogue, Text};
 
     /// These texts are no algorithms, so reading one would panic.
     const ORIGINAL: &[Text] = &[Text::new("a", "one"), Text::new("b", "two")];
@@ -71,10 +71,11 @@ mod tests {
             model: ["a", "b", "c", "d", "e", "f"].map(|cell| format!("{}{cell}", entry.name)),
             claims: ["g", "h", "i"].map(String::from),
         };
-        let listing: &str = text(&Registry::new().with_texts(ORIGINAL), row).leak();
-        let first_row = |texts, problems| {
-            let registry = Registry::new().with_problems(problems).with_texts(texts);
-            let registry = registry.with_listing(listing);
+        let listing: &str =
+            text(&Catalogue { algorithms: ORIGINAL, ..Catalogue::default() }.into(), row).leak();
+        let first_row = |algorithms, problems| {
+            let registry =
+                Registry::from(Catalogue { problems, algorithms, listing, ..Catalogue::default() });
             let row = StoredRows::of(&registry).get(&registry.entries()[0]);
             row.map(|row| row.model.concat() + &row.claims.concat())
         };

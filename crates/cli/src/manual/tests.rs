@@ -2,18 +2,24 @@
 
 use super::search::{self, MAX_EXCERPT_COLUMNS, MAX_RESULTS};
 use super::text::Book;
-use super::{MAX_SUGGESTIONS, index, lookup};
+use super::{MAX_SUGGESTIONS, OMITTED, index, lookup};
 
-const BOOK: Book = Book(&[
+const fn book<'a>(files: &'a [(&'a str, &'a str)]) -> Book<'a> {
+    Book { files, omitted: OMITTED }
+}
+
+const BOOK: Book = book(&[
     (
         "SUMMARY.md",
-        "# Summary\n\n# Operate\n\n- [Recover](recovery.md)\n  - [Renew keys](store-tls.md)\n",
+        "# Summary\n\n# Operate\n\n- [Recover](recovery.md)\n  - [Renew keys](store-tls.md)\n\
+         - [Flags](command-line.md)\n\n# Measurements\n\n- [Checker](speed.md)\n",
     ),
     (
         "recovery.md",
         "# Recover\n\nA clock, or a certificate.\n\n## A lost `majority`\n\nStop.\n\n### Then\n\n\
          Start.\n\n## Locks\n\nA lock\nexpires.\n",
     ),
+    ("speed.md", "# Checker\n\nA certificate takes a second.\n"),
     ("store-tls.md", "# Renew\n\nA certificate expires.\n\n## Certificates\n\nCopy them.\n"),
 ]);
 
@@ -22,11 +28,12 @@ fn plain(markdown: &str) -> String {
     let page = format!("# Title\n\n{markdown}\n");
     let files = [
         ("here.md", page.as_str()),
+        BOOK.files[0],
         ("part.txt", "a\n// ANCHOR: middle\nb\n// ANCHOR_END: middle\nc\n"),
         ("again.txt", "x{{#include again.txt}}"),
     ];
 
-    let text = lookup(Book(&files), "here").unwrap();
+    let text = lookup(book(&files), "here").unwrap();
     text.trim_start_matches("# Title\n\n").trim_end().into()
 }
 
@@ -46,7 +53,16 @@ fn markdown_becomes_plain_text() {
         ("[a](https://example.org/b.md)", "a (https://example.org/b.md)"),
         ("![A round](img/round.svg)", "[Picture: A round]"),
         ("`f[k](x)`", "`f[k](x)`"),
-        ("| `\\|q\\|` | [a](tls.md) |", "| `|q|` | a (`heardof manual tls`) |"),
+        (
+            "| a | b |\n|--|--|\n| `\\|q\\|` | [a](tls.md) |",
+            "| a | b |\n|-------|\n| `|q|` | a (`heardof manual tls`) |",
+        ),
+        ("[a](speed.md#b)", "a (docs/book/src/speed.md in Heardof's sources)"),
+        ("[a](command-line.md#prove)", "a (`heardof COMMAND --help`)"),
+        (
+            "1. **a**\n\n   ```sh\n   b\n   ```\n\n2. c",
+            "1. **a**\n\n   ```sh\n   b\n   ```\n\n2. c",
+        ),
         ("<!-- a\nb -->\nc", "c"),
         ("- a\n  b\n  - c\n1. d", "- a b\n  - c\n1. d"),
         ("```rust,no_run\n# use a;\n#\n#[b]\n```", "```rust\n#[b]\n```"),
@@ -86,6 +102,8 @@ fn an_unknown_address_gets_suggestions() {
         ("recvoery", "did you mean recovery?"),
         ("tls", "did you mean store-tls?"),
         ("key", "did you mean store-tls?"),
+        ("speed", "leaves out the page `speed`; it is on the site"),
+        ("command-line#prove", "`heardof COMMAND --help` prints the same"),
         ("zzz", "no page `zzz`\n`heardof manual` lists"),
         ("recovery#lock", "\n  heardof manual recovery#locks"),
     ] {
@@ -94,7 +112,7 @@ fn an_unknown_address_gets_suggestions() {
     }
 
     let summary = "- [Store](store.md)\n".repeat(2 * MAX_SUGGESTIONS);
-    let error = lookup(Book(&[("SUMMARY.md", &summary)]), "stor").unwrap_err().to_string();
+    let error = lookup(book(&[("SUMMARY.md", &summary)]), "stor").unwrap_err().to_string();
     assert_eq!(error.matches("store").count(), MAX_SUGGESTIONS);
 }
 
@@ -129,7 +147,7 @@ fn a_search_limits_its_output() {
     let page = format!("## Word\n{row}cut\n").repeat(MAX_RESULTS + 1);
     let files = [("SUMMARY.md", "# Summary\n[A](a.md)"), ("a.md", page.as_str())];
 
-    let report = search::report(Book(&files), "word").unwrap();
+    let report = search::report(book(&files), "word").unwrap();
     assert_eq!(report.matches(&format!("{row} ..\n")).count(), MAX_RESULTS);
     assert!(report.contains("Not shown: 1 more"), "{report}");
 }

@@ -1,10 +1,16 @@
-//! The book as plain text, for `heardof manual` and for the site. `xtask` uses this file too: it
-//! needs the standard library alone.
+//! The book as plain text, for `heardof manual` and for the site. `xtask` uses this file too, so it
+//! uses nothing else of its crate.
 //!
 //! For example, `[Recover](recovery.md)` becomes ``Recover (`heardof manual recovery`)``.
 
+use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
+use std::ops::Range;
+use textwrap::{WordSeparator, WordSplitter, WrapAlgorithm};
+
 /// The table of contents, among the files of the book.
 const SUMMARY: &str = "SUMMARY.md";
+/// The page that repeats `--help`.
+pub const COMMAND_LINE: &str = "command-line";
 /// Where the files of the book are in the repository.
 const DIRECTORY: [&str; 3] = ["docs", "book", "src"];
 /// Paragraphs wrap at this width. Tables and code keep their lines.
@@ -12,10 +18,17 @@ const COLUMNS: usize = 80;
 /// How deeply `{{#include}}` is followed, as in mdBook. A file may include itself.
 const MAX_INCLUDE_DEPTH: usize = 10;
 const FENCE: &str = "```";
+/// Stands for a space in inline code while a paragraph wraps, so that a command can be copied.
+const NO_BREAK_SPACE: &str = "\u{a0}";
 
-/// The name and the content of each file of the book.
+/// The book, or a selection of it.
 #[derive(Clone, Copy)]
-pub struct Book<'a>(pub &'a [(&'a str, &'a str)]);
+pub struct Book<'a> {
+    /// The name and the content of each file.
+    pub files: &'a [(&'a str, &'a str)],
+    /// The titles of the parts and the names of the pages that are left out.
+    pub omitted: &'a [&'a str],
+}
 
 /// A line of the table of contents.
 pub enum Contents<'a> {
@@ -39,15 +52,31 @@ pub struct Section {
 
 impl<'a> Book<'a> {
     pub fn contents(self) -> impl Iterator<Item = Contents<'a>> {
+        self.summary().filter(|(_, is_omitted)| !is_omitted).map(|(line, _)| line)
+    }
+
+    /// Whether the book has this page, and the selection lacks it.
+    pub fn omits(self, page: &str) -> bool {
+        self.summary().any(|(line, is_omitted)| {
+            is_omitted && matches!(line, Contents::Page { name, .. } if name == page)
+        })
+    }
+
+    /// The whole table of contents, and whether each line is left out.
+    fn summary(self) -> impl Iterator<Item = (Contents<'a>, bool)> {
+        let mut is_part_omitted = false;
+
         // The first line is the title of the table itself.
-        self.file(SUMMARY).unwrap_or_default().lines().skip(1).filter_map(|line| {
+        self.file(SUMMARY).unwrap_or_default().lines().skip(1).filter_map(move |line| {
             if let Some(title) = line.strip_prefix("# ") {
-                return Some(Contents::Part(title));
+                is_part_omitted = self.omitted.contains(&title);
+                return Some((Contents::Part(title), is_part_omitted));
             }
 
             let (title, target) = line.split_once('[')?.1.split_once("](")?;
             let name = target.strip_suffix(".md)")?;
-            Some(Contents::Page { name, title, is_nested: line.starts_with(' ') })
+            let page = Contents::Page { name, title, is_nested: line.starts_with(' ') };
+            Some((page, is_part_omitted || self.omitted.contains(&name)))
         })
     }
 
@@ -60,15 +89,18 @@ impl<'a> Book<'a> {
     }
 
     pub fn page(self, name: &'a str) -> Option<Page<'a>> {
-        let markdown = self.with_includes(self.file(&format!("{name}.md"))?, MAX_INCLUDE_DEPTH);
+        let markdown = self.file(&format!("{name}.md")).filter(|_| !self.omits(name))?;
+        let markdown = &self.with_includes(markdown, MAX_INCLUDE_DEPTH);
 
-        let mut writer = Writer::new(name);
-        markdown.lines().for_each(|line| writer.add_line(line));
+        let mut writer = Writer::new(self, name, markdown);
+        for (event, range) in Parser::new_ext(markdown, Options::ENABLE_TABLES).into_offset_iter() {
+            writer.add(event, range);
+        }
         Some(Page { name, sections: writer.finish() })
     }
 
     fn file(self, name: &str) -> Option<&'a str> {
-        self.0.iter().find(|(file, _)| *file == name).map(|(_, content)| *content)
+        self.files.iter().find(|(file, _)| *file == name).map(|(_, content)| *content)
     }
 
     /// An `{{#include}}` that names nothing stays in the text, as in mdBook. A test finds it there.
@@ -116,189 +148,180 @@ pub fn joined(sections: &[Section]) -> String {
     Vec::from_iter(written).join("\n")
 }
 
-/// Converts the lines of one page.
-struct Writer<'a> {
-    page: &'a str,
-    sections: Vec<Section>,
-    /// The text since the last heading.
-    text: String,
-    /// The lines of the unfinished paragraph or list item. A link may span them.
-    paragraph: String,
-    block: Block,
+/// Wraps at spaces alone, so that no path or flag is split.
+pub fn at_spaces<'a>(columns: usize) -> textwrap::Options<'a> {
+    textwrap::Options::new(columns)
+        .break_words(false)
+        .word_separator(WordSeparator::AsciiSpace)
+        .word_splitter(WordSplitter::NoHyphenation)
+        .wrap_algorithm(WrapAlgorithm::FirstFit)
 }
 
-#[derive(Clone, Copy, PartialEq)]
-enum Block {
-    Prose,
-    Comment,
-    Rust,
-    OtherCode,
+/// Converts the events of one page.
+struct Writer<'a> {
+    book: Book<'a>,
+    page: &'a str,
+    markdown: &'a str,
+    sections: Vec<Section>,
+    /// The text of the unfinished heading, paragraph, row or block of code.
+    pending: String,
+    /// For each open list item or quotation, what its next line begins with.
+    margins: Vec<String>,
+    /// What follows the label of the open link.
+    destination: String,
+    is_rust: bool,
 }
 
 impl<'a> Writer<'a> {
-    fn new(page: &'a str) -> Writer<'a> {
-        let text = String::new();
-        Writer { page, sections: vec![], text, paragraph: String::new(), block: Block::Prose }
-    }
-
-    fn add_line(&mut self, line: &str) {
-        let trimmed = line.trim();
-        match self.block {
-            Block::Prose => self.add_prose(line),
-            Block::Comment if trimmed.ends_with("-->") => self.block = Block::Prose,
-            Block::Comment => {}
-            // rustdoc and mdBook hide these lines.
-            Block::Rust if trimmed == "#" || trimmed.starts_with("# ") => {}
-            Block::Rust | Block::OtherCode => {
-                self.write(line);
-                if trimmed == FENCE {
-                    self.block = Block::Prose;
-                }
-            }
+    fn new(book: Book<'a>, page: &'a str, markdown: &'a str) -> Writer<'a> {
+        Writer {
+            book,
+            page,
+            markdown,
+            sections: vec![],
+            pending: String::new(),
+            margins: vec![],
+            destination: String::new(),
+            is_rust: false,
         }
     }
 
-    fn add_prose(&mut self, line: &str) {
-        let trimmed = line.trim();
+    fn add(&mut self, event: Event<'_>, range: Range<usize>) {
+        match event {
+            Event::Start(tag) => self.start(tag, range),
+            Event::End(tag) => self.end(tag),
+            Event::Text(text) | Event::InlineHtml(text) | Event::Html(text) => {
+                self.pending += &text
+            }
+            Event::Code(code) => {
+                self.pending += &format!("`{}`", code.replace(' ', NO_BREAK_SPACE))
+            }
+            Event::SoftBreak | Event::HardBreak => self.pending.push(' '),
+            _ => {}
+        }
+    }
 
-        if let Some((indent, info)) = line.split_once(FENCE).filter(|_| trimmed.starts_with(FENCE))
+    fn start(&mut self, tag: Tag<'_>, range: Range<usize>) {
+        match tag {
+            Tag::Emphasis => self.pending += "*",
+            Tag::Strong => self.pending += "**",
+            Tag::Link { dest_url, .. } => self.destination = self.way_to(&dest_url),
+            Tag::Image { .. } => self.pending += "[Picture: ",
+            Tag::TableCell => self.pending += "| ",
+            Tag::Item | Tag::BlockQuote(_) => {
+                self.start_block(range.start);
+                let marker = self.markdown[range].split_whitespace().next().unwrap_or_default();
+                self.margins.push(format!("{marker} "));
+            }
+            Tag::CodeBlock(kind) => {
+                self.start_block(range.start);
+                // The words after the language are for the tests of the book.
+                let info = if let CodeBlockKind::Fenced(info) = &kind { &**info } else { "" };
+                let language = info.split([' ', ',']).next().unwrap_or_default();
+                self.is_rust = language == "rust";
+                self.pending = format!("{FENCE}{language}\n");
+            }
+            Tag::Paragraph | Tag::Heading { .. } | Tag::Table(_) | Tag::HtmlBlock => {
+                self.start_block(range.start);
+            }
+            _ => {}
+        }
+    }
+
+    fn end(&mut self, tag: TagEnd) {
+        match tag {
+            TagEnd::Emphasis => self.pending += "*",
+            TagEnd::Strong => self.pending += "**",
+            TagEnd::Link => self.pending += &format!(" ({})", self.destination),
+            TagEnd::Image => self.pending += "]",
+            TagEnd::TableCell => self.pending += " ",
+            TagEnd::TableHead | TagEnd::TableRow => {
+                let row = std::mem::take(&mut self.pending);
+                self.write(&format!("{row}|"));
+                if tag == TagEnd::TableHead {
+                    self.write(&format!("|{}|", "-".repeat(row.chars().count() - 1)));
+                }
+            }
+            TagEnd::Heading(level) => {
+                let title = std::mem::take(&mut self.pending).replace(NO_BREAK_SPACE, " ");
+                self.sections.push(Section { level: level as usize, title, text: String::new() });
+            }
+            TagEnd::CodeBlock => {
+                let (code, is_rust) = (std::mem::take(&mut self.pending) + FENCE, self.is_rust);
+                // rustdoc and mdBook hide these lines.
+                let is_hidden = |line: &str| is_rust && line.trim().split(' ').next() == Some("#");
+                code.lines().filter(|line| !is_hidden(line)).for_each(|line| self.write(line));
+            }
+            TagEnd::HtmlBlock if self.pending.trim_start().starts_with("<!--") => {
+                self.pending.clear()
+            }
+            TagEnd::Paragraph | TagEnd::HtmlBlock => self.end_paragraph(),
+            TagEnd::Item | TagEnd::BlockQuote(_) => {
+                self.end_paragraph();
+                self.margins.pop();
+            }
+            _ => {}
+        }
+    }
+
+    /// A block follows an empty line where it does so in the source.
+    fn start_block(&mut self, offset: usize) {
+        // The text of an item in a tight list has no event at its end.
+        self.end_paragraph();
+
+        let follows_gap = self.markdown[..offset].trim_end_matches(' ').ends_with("\n\n");
+        if let Some(Section { text, .. }) = self.sections.last_mut()
+            && follows_gap
+            && !text.ends_with("\n\n")
         {
-            // The words after the language are for the tests of the book.
-            let language = info.split([' ', ',']).next().unwrap_or_default();
-            self.write(&format!("{indent}{FENCE}{language}"));
-            self.block = if language == "rust" { Block::Rust } else { Block::OtherCode };
-        } else if let Some((level, title)) = heading(line) {
-            self.end_section();
-            self.sections.push(Section { level, title: title.into(), text: String::new() });
-        } else if trimmed.starts_with("<!--") {
-            self.block = Block::Comment;
-            self.add_line(line);
-        } else if trimmed.is_empty() || trimmed.starts_with('|') {
-            self.write(&with_plain_links(line, self.page).replace("\\|", "|"));
-        } else if self.paragraph.is_empty() || marker_width(trimmed) > 0 {
-            self.end_paragraph();
-            self.paragraph = line.into();
-        } else {
-            self.paragraph += &format!(" {trimmed}");
+            text.push('\n');
+        }
+    }
+
+    fn end_paragraph(&mut self) {
+        let paragraph = std::mem::take(&mut self.pending);
+        if !paragraph.is_empty() {
+            let columns = COLUMNS.saturating_sub(self.margins.concat().len());
+            textwrap::wrap(&paragraph, at_spaces(columns)).iter().for_each(|line| self.write(line));
         }
     }
 
     fn write(&mut self, line: &str) {
-        self.end_paragraph();
-        self.text += line;
-        self.text.push('\n');
-    }
-
-    fn end_paragraph(&mut self) {
-        let paragraph = std::mem::take(&mut self.paragraph);
-        if !paragraph.is_empty() {
-            self.text += &wrapped(&with_plain_links(&paragraph, self.page));
-        }
-    }
-
-    fn end_section(&mut self) {
-        self.end_paragraph();
+        let line = self.margins.concat() + &line.replace(NO_BREAK_SPACE, " ");
         if let Some(section) = self.sections.last_mut() {
-            section.text = std::mem::take(&mut self.text).trim_matches('\n').into();
+            section.text += line.trim_end();
+            section.text.push('\n');
         }
+
+        // Only the first line of an item has its marker.
+        self.margins.iter_mut().for_each(|margin| *margin = " ".repeat(margin.len()));
     }
 
     fn finish(mut self) -> Vec<Section> {
-        self.end_section();
+        for section in &mut self.sections {
+            section.text = section.text.trim_matches('\n').into();
+        }
         self.sections
     }
-}
 
-/// The level and the title.
-fn heading(line: &str) -> Option<(usize, &str)> {
-    let (marks, title) = line.split_once(' ')?;
-    let is_heading = !marks.is_empty() && marks.chars().all(|mark| mark == '#');
-    is_heading.then_some((marks.len(), title.trim()))
-}
+    /// The command that prints the target of a link, or its path in the repository, or its URL.
+    fn way_to(&self, target: &str) -> String {
+        let (file, anchor) = target.split_at(target.find('#').unwrap_or(target.len()));
+        let outside = file.trim_start_matches("../");
+        let levels_up = (file.len() - outside.len()) / "../".len();
+        let command = |words: String| format!("`heardof {words}`").replace(' ', NO_BREAK_SPACE);
 
-/// The width of the `- ` or `12. ` that begins a list item, or 0.
-fn marker_width(line: &str) -> usize {
-    let marker = line.split_once(' ').map_or("", |(marker, _)| marker);
-    let is_number = marker.strip_suffix('.').is_some_and(|digits| digits.parse::<u8>().is_ok());
-    if is_number || marker == "-" || marker == "*" { marker.len() + 1 } else { 0 }
-}
-
-/// A paragraph or a list item, in lines of at most [`COLUMNS`]. Inline code stays on one line, so
-/// that a command can be copied.
-fn wrapped(paragraph: &str) -> String {
-    let item = paragraph.trim_start();
-    let indent = paragraph.len() - item.len() + marker_width(item);
-    let (start, words) = paragraph.split_at(indent);
-
-    let mut is_code = false;
-    let words = words.split(|character| {
-        is_code ^= character == '`';
-        character == ' ' && !is_code
-    });
-
-    let mut text = String::from(start);
-    let mut column = indent;
-    for word in words.filter(|word| !word.is_empty()) {
-        let width = word.chars().count();
-        if column > indent && column + 1 + width > COLUMNS {
-            text += &format!("\n{:indent$}", "");
-            column = indent;
-        } else if column > indent {
-            text.push(' ');
-            column += 1;
-        }
-        text += word;
-        column += width;
-    }
-    text + "\n"
-}
-
-/// Replaces each link outside of inline code by its label and the way to its target.
-fn with_plain_links(markdown: &str, page: &str) -> String {
-    let mut text = String::new();
-    let mut label_start = None;
-    let mut is_code = false;
-    let mut rest = markdown;
-
-    while let Some(character) = rest.chars().next() {
-        let link = rest.strip_prefix("](").and_then(|rest| rest.split_once(')'));
-        if let (Some(start), Some((target, after)), false) = (label_start, link, is_code) {
-            if text[..start].ends_with('!') {
-                text.replace_range(start - 1..=start, "[Picture: ");
-                text.push(']');
-            } else {
-                text.remove(start);
-                text += &format!(" ({})", destination(target, page));
+        match file.strip_suffix(".md") {
+            _ if target.contains("://") => target.into(),
+            _ if file.is_empty() => command(format!("manual {}{anchor}", self.page)),
+            Some(name) if levels_up == 0 && !self.book.omits(name) => {
+                command(format!("manual {name}{anchor}"))
             }
-            label_start = None;
-            rest = after;
-            continue;
-        }
-
-        match character {
-            '`' => is_code = !is_code,
-            '[' if !is_code => label_start = Some(text.len()),
-            _ => {}
-        }
-        text.push(character);
-        rest = &rest[character.len_utf8()..];
-    }
-    text
-}
-
-/// The command that prints the target of a link, or its path in the repository, or its URL.
-fn destination(target: &str, page: &str) -> String {
-    let (file, anchor) = target.split_at(target.find('#').unwrap_or(target.len()));
-    let outside = file.trim_start_matches("../");
-    let levels_up = (file.len() - outside.len()) / "../".len();
-
-    match file.strip_suffix(".md") {
-        _ if target.contains("://") => target.into(),
-        _ if file.is_empty() => format!("`heardof manual {page}{anchor}`"),
-        Some(name) if levels_up == 0 => format!("`heardof manual {name}{anchor}`"),
-        _ => {
-            let parents = &DIRECTORY[..DIRECTORY.len().saturating_sub(levels_up)];
-            format!("{} in Heardof's sources", [parents, &[outside]].concat().join("/"))
+            Some(COMMAND_LINE) => command("COMMAND --help".into()),
+            _ => {
+                let parents = &DIRECTORY[..DIRECTORY.len().saturating_sub(levels_up)];
+                format!("{} in Heardof's sources", [parents, &[outside]].concat().join("/"))
+            }
         }
     }
 }

@@ -16,8 +16,7 @@ const DEPENDENCIES: [&str; 2] = ["crates/heardof", "crates/log"];
 
 static EMBEDDED: OnceLock<Sources> = OnceLock::new();
 
-/// Gives `new` the result of `heardof_bundle::sources!()`. Internal: no stable API.
-#[doc(hidden)]
+/// Gives `new` the result of `heardof_bundle::sources!()`.
 pub fn embed_sources(sources: Sources) {
     EMBEDDED.get_or_init(|| sources);
 }

@@ -31,11 +31,15 @@ impl Stored {
         let extension = source::parts(argument).1.map(|name| format!("{name}."));
         let path = Path::new(file).with_extension(extension.unwrap_or_default() + "invariants");
 
-        let text = match fs::read_to_string(&path) {
+        let bytes = match fs::read(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => HEADER.into(),
-            text => text.map_err(|error| unusable(&path, &error.to_string()))?,
+            bytes => bytes.map_err(|error| unusable(&path, &error.to_string()))?,
         };
-        let mut lines = text.trim_start_matches('\u{feff}').lines();
+        let (text, _, false) = encoding_rs::UTF_8.decode(&bytes) else {
+            return Err(unusable(&path, "it is not in UTF-8"));
+        };
+
+        let mut lines = text.lines();
         if lines.next().map(str::trim_end) != Some(HEADER) {
             return Err(unusable(&path, &format!("expected `{HEADER}` in the first line")));
         }

@@ -4,13 +4,13 @@
 //! `consensus_commit@consensus` for its component.
 
 use crate::Failure;
-use crate::text::Lazy;
-use crate::typed::Unsimulated;
 use heardof_core::ir::components::Component;
 use heardof_core::ir::{Algorithm, Function, Pos, SpecKind, SpecText, adversary, objects};
 use heardof_core::machine::Compiled;
 use heardof_core::typed::Typed;
 use heardof_core::{Datum, Interpreted};
+use heardof_drivers::text::Lazy;
+use heardof_drivers::typed::{self, Fixed};
 use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
@@ -28,7 +28,7 @@ pub struct Entry {
     /// The compiled algorithm, or the program of its text.
     pub machine: Box<dyn Compiled>,
     /// Everything that needs its types.
-    pub typed: Box<dyn crate::typed::Typed>,
+    pub typed: Box<dyn typed::Typed>,
     /// The file that it was read from, if it was not compiled.
     pub(crate) file: Option<Place>,
     /// The names and texts of all files that were read for it.
@@ -65,6 +65,26 @@ impl Deref for Entry {
 }
 
 impl Entry {
+    /// A correct algorithm that is neither compiled nor from a file.
+    pub(super) fn new(
+        name: String,
+        machine: Box<dyn Compiled>,
+        typed: Box<dyn typed::Typed>,
+    ) -> Entry {
+        Entry {
+            name,
+            wrong: None,
+            machine,
+            typed,
+            file: None,
+            sources: vec![],
+            is_compiled: false,
+            known: OnceLock::new(),
+            components: OnceLock::new(),
+            derived: None,
+        }
+    }
+
     /// Identifies the text with everything that is claimed of it, as JSON has it.
     pub fn digest(&self) -> String {
         self.derived.as_ref().map_or_else(
@@ -85,15 +105,13 @@ impl Entry {
             .iter()
             .map(|(name, value)| format!(" --param {}", quoted(&format!("{name}={value}"))))
             .collect();
-        let unsimulated = || {
-            Box::new(Unsimulated("this algorithm cannot be simulated with --param"))
-                as Box<dyn crate::typed::Typed>
-        };
         Entry {
             name: self.name.clone(),
             wrong: self.wrong,
             machine: Box::new(machine),
-            typed: self.typed.with_parameters(&fixed).unwrap_or_else(unsimulated),
+            typed: self
+                .typed
+                .fixing(Fixed { parameters: fixed.clone(), ..self.typed.fixed().clone() }),
             file: self.file.clone(),
             sources: self.sources.clone(),
             is_compiled: false,

@@ -5,7 +5,7 @@ use crate::Failure;
 use crate::args::Pictures;
 use crate::check::cpu_seconds;
 use crate::show::{grouped, now, program};
-use crate::typed::Campaign;
+use heardof_drivers::typed::Campaign;
 use heardof_explorer::page::plot::{Axis, Plot, Series};
 use heardof_explorer::page::story::{Mark, Story};
 use heardof_explorer::page::{Page, tell};
@@ -116,8 +116,7 @@ fn story(
     reproduce: Reproduce<'_>,
 ) -> Result<Story, Failure> {
     let instance = telling(judged);
-    let (traces, alive, forgeries) =
-        subject.typed().traces_with_forgeries(&judged.plan, instance, campaign)?;
+    let (traces, alive, forgeries) = subject.typed().traces(&judged.plan, instance, campaign)?;
     let undrawn =
         |why| Failure::usage(format!("{}: the run cannot be drawn: {why}", subject.entry.name));
     let mut run = tell::traces(&*subject.entry.machine, &traces, &forgeries, &|p| alive[p])
@@ -180,7 +179,7 @@ fn cost(subject: &Subject<'_>, campaign: &Campaign<'_>) -> Series {
         let going = |_| begun.elapsed().as_secs_f64() < MEASURED;
         let swarm = Swarm { sizes: vec![n], ..campaign.swarm.clone() };
         // Not every algorithm has parameters for every number of processes.
-        let Ok(tally) = subject.typed().simulate(&Campaign {
+        let Ok((tally, _)) = subject.typed().simulate(&Campaign {
             swarm,
             seeds: 0..u64::MAX,
             threads: 1,

@@ -6,7 +6,7 @@ use crate::Failure;
 use crate::args::Sizes;
 use crate::check::cpu_seconds;
 use crate::show::{grouped, now, table};
-use crate::typed::Campaign;
+use heardof_drivers::typed::Campaign;
 use heardof_sim::{Swarm, Tally};
 use serde_json::{Value, json};
 

@@ -7,11 +7,11 @@
 use super::{lies, progress};
 use crate::registry::Entry;
 use crate::show::grouped;
-use crate::typed::{Campaign, Typed};
 use crate::{Failure, Verdict};
 use heardof_core::ir::adversary::{about_histories, lacks_choices};
 use heardof_core::ir::lifetime::Lifetime;
 use heardof_core::ir::{SpecKind, SpecText};
+use heardof_drivers::typed::{Campaign, Fixed, Typed};
 use heardof_node::faulty::Lie;
 use heardof_node::operations::served_object;
 use heardof_sim::campaign::DEFAULT_ROUNDS;
@@ -40,7 +40,7 @@ pub struct Subject<'a> {
     /// The lies that its runs may have.
     pub lies: Vec<Lie>,
     /// The algorithm with the length that `--rounds` gives, and what `--faults` allows.
-    adjusted: Option<Box<dyn Typed>>,
+    adjusted: Box<dyn Typed>,
     reads_requests: bool,
     /// Whether it has a property, or else an invariant, which then takes its place.
     has_properties: bool,
@@ -58,25 +58,22 @@ pub struct Subject<'a> {
 #[derive(Clone, Default)]
 pub struct Runs {
     pub tally: Tally,
-    /// `None` if the algorithm's implementation of `Typed` does not measure it.
-    pub coverage: Option<Coverage>,
+    pub coverage: Coverage,
 }
 
 impl Runs {
     pub fn add(&mut self, other: &Runs) {
         self.tally.add(other.tally.clone());
-        if let Some(coverage) = &other.coverage {
-            self.coverage.get_or_insert_default().add(coverage);
-        }
+        self.coverage.add(&other.coverage);
     }
 
     /// Prints the assumptions that runs violated.
     pub fn print_assumptions(&self) {
-        let Some(coverage) =
-            self.coverage.as_ref().filter(|coverage| !coverage.violated.is_empty())
-        else {
+        let coverage = &self.coverage;
+        if coverage.violated.is_empty() {
             return;
-        };
+        }
+
         let each: Vec<String> = coverage
             .violated
             .iter()
@@ -152,17 +149,13 @@ impl<'a> Subject<'a> {
         }
 
         let rounds = rounds.map(|rounds| rounds as usize);
-        let refused =
-            || Failure::usage(format!("{} cannot be simulated with --rounds", entry.name));
-        let with_rounds =
-            rounds.map(|rounds| entry.typed.with_rounds(rounds).ok_or_else(refused)).transpose()?;
-        let adjusted = with_rounds
-            .as_deref()
-            .unwrap_or(&*entry.typed)
-            .with_lies(&allowed.lies)
-            .or(with_rounds);
-        let typed = adjusted.as_deref().unwrap_or(&*entry.typed);
-        let adjusted = typed.with_progress(&allowed.conditions).or(adjusted);
+        let fixed = entry.typed.fixed();
+        let adjusted = entry.typed.fixing(Fixed {
+            parameters: fixed.parameters.clone(),
+            rounds: rounds.unwrap_or(fixed.rounds),
+            lies: Some(allowed.lies.clone()),
+            conditions: Some(allowed.conditions.clone()),
+        });
 
         let a = entry.machine.algorithm();
         let (lifetime, has) = (entry.program().lifetime(), |wanted: &dyn Fn(&SpecKind) -> bool| {
@@ -207,42 +200,36 @@ impl<'a> Subject<'a> {
 
     /// What simulates it.
     pub fn typed(&self) -> &dyn Typed {
-        self.adjusted.as_deref().unwrap_or(&*self.entry.typed)
+        &*self.adjusted
     }
 
     pub fn simulate(&self, campaign: &Campaign<'_>) -> Result<Runs, Failure> {
-        self.typed()
-            .simulate_with_coverage(campaign)
-            .map(|(tally, coverage)| Runs { tally, coverage })
+        self.typed().simulate(campaign).map(|(tally, coverage)| Runs { tally, coverage })
     }
 
     /// Why runs with this result have tested nothing, if so.
     pub fn untested(&self, Runs { tally, coverage }: &Runs) -> Option<Untested> {
         let judged_termination =
             tally.bounded > 0 || (self.promises_outputs && tally.pairs > tally.excused);
-        match coverage {
-            _ if tally.failed_runs > 0 => None,
-            _ if tally.process_rounds == 0 => Some(Untested::NoRound),
-            Some(coverage) if coverage.judged_rounds == 0 => {
-                Some(Untested::Discarded(coverage.violated.keys().copied().collect()))
-            }
-            Some(coverage)
-                if coverage.judged_rounds < tally.process_rounds / MAX_ROUNDS_PER_JUDGED =>
-            {
-                Some(Untested::MostlyDiscarded {
-                    judged: coverage.judged_rounds,
-                    all: tally.process_rounds,
-                    violated: coverage.violated.keys().copied().collect(),
-                })
-            }
-            _ if !self.has_properties && !judged_termination => Some(Untested::NoClaim),
-            Some(coverage) if self.reads_requests && coverage.requests_read == 0 => {
-                Some(Untested::NoRequest)
-            }
-            Some(coverage) if self.has_clients() && coverage.linearizable_answers == 0 => {
-                Some(Untested::NoAnswer)
-            }
-            _ => None,
+        let violated = || coverage.violated.keys().copied().collect();
+
+        if tally.failed_runs > 0 {
+            None
+        } else if tally.process_rounds == 0 {
+            Some(Untested::NoRound)
+        } else if coverage.judged_rounds == 0 {
+            Some(Untested::Discarded(violated()))
+        } else if coverage.judged_rounds < tally.process_rounds / MAX_ROUNDS_PER_JUDGED {
+            let (judged, all) = (coverage.judged_rounds, tally.process_rounds);
+            Some(Untested::MostlyDiscarded { judged, all, violated: violated() })
+        } else if !self.has_properties && !judged_termination {
+            Some(Untested::NoClaim)
+        } else if self.reads_requests && coverage.requests_read == 0 {
+            Some(Untested::NoRequest)
+        } else if self.has_clients() && coverage.linearizable_answers == 0 {
+            Some(Untested::NoAnswer)
+        } else {
+            None
         }
     }
 
@@ -301,10 +288,11 @@ impl<'a> Subject<'a> {
         }
     }
 
-    pub fn print_lies(&self, runs: &Runs) {
-        let Some(coverage) = runs.coverage.as_ref().filter(|_| !self.lies.is_empty()) else {
+    pub fn print_lies(&self, Runs { coverage, .. }: &Runs) {
+        if self.lies.is_empty() {
             return;
-        };
+        }
+
         let delivered = grouped(coverage.forged_delivered.into());
         match self.lies[..] {
             [Lie::Alter] => println!("{delivered} altered messages were delivered"),
@@ -315,11 +303,11 @@ impl<'a> Subject<'a> {
         }
     }
 
-    pub fn print_requests(&self, runs: &Runs) {
-        if let Some(coverage) = runs.coverage.as_ref().filter(|_| self.reads_requests) {
+    pub fn print_requests(&self, Runs { coverage, .. }: &Runs) {
+        if self.reads_requests {
             println!("{} requests read", grouped(coverage.requests_read.into()));
         }
-        if let Some(coverage) = runs.coverage.as_ref().filter(|_| self.has_clients()) {
+        if self.has_clients() {
             let [judged, all] = [coverage.linearizable_answers, coverage.answers]
                 .map(|count| grouped(count.into()));
             println!("{judged} of {all} answers were shown to be linearizable in real time");
@@ -327,7 +315,7 @@ impl<'a> Subject<'a> {
     }
 
     pub fn print_progress(&self, runs: &Runs) {
-        let Some(Coverage { progress, .. }) = &runs.coverage else { return };
+        let progress = &runs.coverage.progress;
         progress::print(progress);
 
         let has_log = LogOutput::of(&self.entry.program()).is_some();
@@ -345,22 +333,18 @@ impl<'a> Subject<'a> {
 
     /// Adds the coverage, and why nothing was tested, to a JSON object.
     pub fn add_json(&self, mut result: Value, runs: &Runs) -> Value {
-        let coverage = runs.coverage.as_ref();
+        let coverage = &runs.coverage;
         result["long_lived"] = json!(self.lifetime.is_long_lived());
-        result["requests_read"] = json!(coverage.map(|coverage| coverage.requests_read));
-        result["answers"] = json!(coverage.map(|coverage| coverage.answers));
-        result["linearizable_answers"] =
-            json!(coverage.map(|coverage| coverage.linearizable_answers));
+        result["requests_read"] = json!(coverage.requests_read);
+        result["answers"] = json!(coverage.answers);
+        result["linearizable_answers"] = json!(coverage.linearizable_answers);
         result["lock_step_only"] = crate::lock_step::json(self.entry);
-        result["judged_process_rounds"] = json!(coverage.map(|coverage| coverage.judged_rounds));
-        result["violated_assumptions"] = json!(coverage.map(|coverage| &coverage.violated));
-        result["lies"] = coverage
-            .iter()
-            .flat_map(|coverage| self.lies.iter().map(|lie| lies::json(coverage, *lie)))
-            .collect();
-        result["faulty_runs"] = json!(coverage.map(|coverage| coverage.faulty_runs));
-        result["forged_delivered"] = json!(coverage.map(|coverage| coverage.forged_delivered));
-        result["progress"] = json!(coverage.map(|coverage| progress::json(&coverage.progress)));
+        result["judged_process_rounds"] = json!(coverage.judged_rounds);
+        result["violated_assumptions"] = json!(coverage.violated);
+        result["lies"] = self.lies.iter().map(|lie| lies::json(coverage, *lie)).collect();
+        result["faulty_runs"] = json!(coverage.faulty_runs);
+        result["forged_delivered"] = json!(coverage.forged_delivered);
+        result["progress"] = json!(progress::json(&coverage.progress));
         result["untested"] = json!(self.untested(runs).map(|why| why.to_string()));
         result["left_to_check"] = json!(self.left_to_check);
         result

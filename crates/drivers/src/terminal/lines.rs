@@ -2,6 +2,7 @@
 //! algorithm, so a fast writer is slowed down.
 
 use crate::json_values::Reader;
+use encoding_rs::UTF_8;
 use heardof_core::{Datum, Sort};
 use heardof_net::Waker;
 use std::io::{BufRead, Read};
@@ -60,11 +61,15 @@ fn read(
 }
 
 fn parse(line: &[u8], sort: &Sort, reader: Reader) -> Result<Datum, String> {
-    if line.starts_with(b"\xff\xfe") || line.starts_with(b"\xfe\xff") {
+    // The input is split at the byte of a line feed, which cuts UTF-16 within a character.
+    let (line, encoding, has_errors) = UTF_8.decode(line);
+    if encoding != UTF_8 {
         return Err("expected UTF-8, found UTF-16".into());
+    } else if has_errors {
+        return Err("expected UTF-8, found other bytes".into());
     }
-    let line = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line);
-    let json = serde_json::from_slice(line)
+
+    let json = serde_json::from_str(&line)
         .map_err(|error| format!("invalid JSON: {}", error.to_string().replace(" line 1 ", " ")))?;
     reader.read(&json, sort).map_err(|error| error.to_string())
 }
@@ -88,7 +93,7 @@ mod tests {
         let expected = [
             "1: 7",
             "3: invalid JSON: key must be a string at column 2",
-            "4: invalid JSON: expected value at column 1",
+            "4: expected UTF-8, found other bytes",
             "5: expected at most 8 bytes, found more",
             "6: expected a number of type usize, found -1",
             "7: expected UTF-8, found UTF-16",

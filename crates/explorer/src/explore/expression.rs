@@ -79,7 +79,7 @@ impl Expression {
 
         let Scenario { setup, late, .. } = scenario;
         let mut algorithm = heardof_reader::expression::add(model.algorithm(), text, &variables)
-            .map_err(ExpressionError::Unreadable)?;
+            .map_err(|error| ExpressionError::Unreadable(with_advice(error, model, text)))?;
         // The extension adds its helpers after this one.
         let index = algorithm.functions.len() - 1;
         if let Some(extended) = adversary::extended(&algorithm, late.bound)? {
@@ -156,9 +156,18 @@ impl Expression {
 
 fn described(Diagnostic { from, message, help, .. }: &Diagnostic) -> String {
     let place = if from.column > 1 { format!("column {}: ", from.column) } else { String::new() };
-    match message.strip_suffix(" is not a variable of this function") {
-        Some(name) => format!("{place}{name} is not a variable; a field needs `p.` or `s[p0].`"),
-        None if help.is_empty() => format!("{place}{message}"),
-        None => format!("{place}{message}; {help}"),
+    if help.is_empty() { format!("{place}{message}") } else { format!("{place}{message}; {help}") }
+}
+
+/// Tells how to name a field, if the error is at one that lacks its process.
+fn with_advice(error: Diagnostic, model: &Model<'_>, text: &str) -> Diagnostic {
+    let [from, to] = [error.from, error.to].map(|at| at.column.saturating_sub(1) as usize);
+    let before = String::from_iter(text.chars().take(from));
+    let word = String::from_iter(text.chars().take(to).skip(from));
+
+    if before.ends_with('.') || model.algorithm().fields.iter().all(|field| field.name != word) {
+        return error;
     }
+    let message = format!("`{word}` is not a variable");
+    Diagnostic { message, help: "a field needs `p.` or `s[p0].`".into(), ..error }
 }

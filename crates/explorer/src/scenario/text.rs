@@ -71,23 +71,20 @@ impl fmt::Display for Malformed {
     }
 }
 
-/// The text of a file in UTF-8.
-pub fn decode(bytes: Vec<u8>) -> Result<String, Malformed> {
+/// The text of a file in UTF-8, or in UTF-16 with a byte order mark.
+pub fn decode(bytes: &[u8]) -> Result<String, Malformed> {
     within_limit(bytes.len())?;
-    if bytes.starts_with(&[0xff, 0xfe])
-        || bytes.starts_with(&[0xfe, 0xff])
-        || bytes.iter().take(2).any(|byte| *byte == 0)
-    {
+    let (text, _, has_errors) = encoding_rs::UTF_8.decode(bytes);
+
+    // UTF-16 without a mark can be valid UTF-8, but every other character is then NUL.
+    if text.chars().take(2).any(|c| c == '\0') {
         return Err(Malformed::whole("the file is in UTF-16; save it as UTF-8"));
+    } else if has_errors {
+        let index = text.lines().position(|line| line.contains(char::REPLACEMENT_CHARACTER));
+        let problem = "the file is not in UTF-8; save it as UTF-8".into();
+        return Err(Malformed { line: index.map(|index| index + 1), problem });
     }
-    String::from_utf8(bytes).map_err(|error| {
-        let line = error.as_bytes()[..error.utf8_error().valid_up_to()]
-            .iter()
-            .filter(|byte| **byte == b'\n')
-            .count()
-            + 1;
-        Malformed { line: Some(line), problem: "the file is not in UTF-8; save it as UTF-8".into() }
-    })
+    Ok(text.into_owned())
 }
 
 fn within_limit(bytes: usize) -> Result<(), Malformed> {
@@ -102,7 +99,7 @@ fn within_limit(bytes: usize) -> Result<(), Malformed> {
 /// names.
 fn body(text: &str) -> Result<(Subject, impl Iterator<Item = (usize, &str)>), Malformed> {
     within_limit(text.len())?;
-    let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim));
+    let lines = (1..).zip(text.lines().map(str::trim));
     let mut lines = lines.filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
     let expected = |what: &str, found: Option<(usize, &str)>| Malformed {
         line: found.map(|(line, _)| line),
@@ -512,7 +509,7 @@ pub fn address(algorithm: &Algorithm, round: usize) -> String {
 }
 
 /// `Vote`, or `Vote 2` for the second round of that type in the phase.
-fn round_name(algorithm: &Algorithm, place: usize) -> String {
+pub fn round_name(algorithm: &Algorithm, place: usize) -> String {
     let name = &algorithm.rounds[place].name;
     match algorithm.rounds[..place].iter().filter(|earlier| earlier.name == *name).count() {
         0 => name.clone(),

@@ -11,7 +11,6 @@ use std::collections::BTreeMap;
 
 /// Where a record names its object.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Keys {
     /// In `key`. Without that, there is one object.
     Field,

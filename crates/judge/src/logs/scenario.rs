@@ -8,7 +8,7 @@ use heardof_core::ir::Algorithm;
 use heardof_core::{Datum, Pid};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::start::{input_texts, parameter_texts};
-use heardof_explorer::scenario::text::{address, link_statement, pick_statement};
+use heardof_explorer::scenario::text::{address, link_statement, pick_statement, round_name};
 use heardof_explorer::scenario::{Link, Subject};
 use std::collections::BTreeSet;
 
@@ -57,7 +57,7 @@ fn origin(algorithm: &Algorithm, logs: &Logs, run: &Run, first: &Round) -> Vec<S
     let mut sent = BTreeSet::new();
     for round in &run.last_rounds {
         let place = round.number % algorithm.rounds.len();
-        let name = address(algorithm, place).replacen("phase 0 ", "", 1);
+        let name = round_name(algorithm, place);
         for (from, to, value) in arrivals(logs, round, place) {
             if run.sent[&(from, to, place, value.clone())] < first.number {
                 sent.insert(format!("sent {from} to {to} in {name} = {value}"));

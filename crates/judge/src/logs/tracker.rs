@@ -25,7 +25,6 @@ pub(super) type Sent = (Pid, Pid, usize, Datum);
 
 /// Why an event is not accepted.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Rejection {
     /// A field has another value.
     State(Difference),

@@ -85,12 +85,22 @@ fn every_page_is_listed_and_printed_without_markup_for_the_site() {
     let (_, index) = manual("");
     let listed = Vec::from_iter(index.lines().filter_map(|line| line.split_whitespace().next()));
 
+    let summary = fs::read_to_string(root().join("docs/book/src/SUMMARY.md")).expect("it exists");
+    let parts = summary.split("\n# ");
+    let omitted = String::from_iter(
+        parts.filter(|part| part.starts_with("Internals") || part.starts_with("Measurements")),
+    );
+
     for document in documents().iter().filter(|document| !document.ends_with("SUMMARY.md")) {
         let Some(file) = document.strip_prefix("docs/book/src/") else { continue };
         let page = file.trim_end_matches(".md");
-        assert!(listed.contains(&page), "{page} is not in the index");
-
         let (code, text) = manual(page);
+        if page == "command-line" || omitted.contains(&format!("({file})")) {
+            assert!(!listed.contains(&page) && text.contains("leaves out"), "{page}: {text}");
+            continue;
+        }
+
+        assert!(listed.contains(&page), "{page} is not in the index");
         assert!(code == Some(0) && text.starts_with("# "), "{page}: {text}");
         for markup in [".md)", ".md#", "](#", "{{#", "<!--"] {
             assert!(!text.contains(markup), "`heardof manual {page}` prints {markup}");
@@ -103,7 +113,8 @@ fn each_outcome_has_its_exit_code() {
     for (arguments, expected_code, expected) in [
         ("tls#renew-certificates", 0, "--renew"),
         ("--search renewed certificate", 0, "heardof manual tls#renew-certificates\n"),
-        ("--search --solver-seed", 0, "heardof manual command-line#prove\n"),
+        ("--search --renew", 0, "heardof manual tls#renew-certificates\n"),
+        ("command-line", 2, "--help"),
         ("--search qqqq", 1, "none of these words"),
         ("tutorail", 2, "did you mean tutorial"),
         ("tls#qqqq", 2, "heardof manual tls#renew-certificates\n"),

@@ -72,6 +72,8 @@ fn notations_and_ways_of_saving_give_one_verdict() {
     }
 
     let wide = Vec::from_iter(history(STALE).encode_utf16().flat_map(u16::to_le_bytes));
+    let marked = [&[0xff, 0xfe], &wide[..]].concat();
+    files.with("h", marked).expect("judge register h", 1, &["has 3 calls"]);
     files.with("h", wide).expect("judge register h", 2, &["UTF-16"]);
     let broken = history(STALE).replacen('}', "", 1);
     files.with("h", broken).expect("judge register h", 2, &["h:1: the record is malformed"]);
