@@ -12,7 +12,7 @@ const MAX_DOWNLOAD_BYTES = 4_000_000
 const ORIGINAL = catalogueText('one_third_rule')
 const WEAKENED = ORIGINAL.replace('3 * mailbox.count(|m| m == v) > 2 * ctx.n()', '2 * mailbox.count(|m| m == v) >= ctx.n()')
 // Only the search finds its violation. With `-n 1..5` it holds.
-const WAL_FENCE_BUG = readFileSync(join(ROOT, 'site/testdata/wal_fence_bug.rs'), 'utf8')
+const WAL_FENCE_BUG = readFileSync(join(ROOT, 'target/twins/site/testdata/wal_fence_bug.rs'), 'utf8')
 // It is violated with three processes, and holds with two.
 const BAD_WITH_THREE = probe('p.bad = ctx.n() == 3;').replace('Faults::Byzantine { at_most: 1 }', 'Faults::Benign')
 

@@ -18,6 +18,7 @@ mod production;
 mod solver;
 mod suite;
 mod tidy;
+mod twins;
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -40,6 +41,8 @@ Commands:
   deep          Runs canaries, campaigns and fuzz targets within a time limit; see `deep --help`
   suite         Measures the inference of invariants, and prints a table; see `suite --help`
   bugs          Measures how soon `check` refutes wrong algorithms; see `bugs --help`
+  twins         Writes the algorithms that testdata stores as patches into target/twins, and prints
+                their paths; with TEXT.., only those whose path contains one
   help          Prints this
 
 Example: cargo run -p xtask -- tidy
@@ -64,6 +67,7 @@ fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, Str
         "suite" => return suite::run(root, arguments),
         "help" | "--help" | "-h" => println!("{HELP}"),
         _ if arguments == ["--help"] || arguments == ["-h"] => println!("{HELP}"),
+        "twins" => return twins::run(root, arguments),
         "tidy" => return Ok(report(command, &tidy::run(root).map_err(|error| error.to_string())?)),
         "package" => return Ok(report(command, &package::run(root)?)),
         "installed" => println!("installed: {}", installed::run(root)?.display()),
