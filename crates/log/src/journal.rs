@@ -24,7 +24,6 @@ pub(crate) use rounds::{RoundEntry, Seat, StoredRounds};
 pub(crate) use sectors::{Generation, Stamper};
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use sectors::{stamped_offset, unstamp};
-pub use snapshot::{read_snapshot, write_snapshot};
 pub(crate) use snapshot::{visit_snapshot, write_snapshot_file};
 
 use crate::batch::Batch;
@@ -122,7 +121,7 @@ fn read_vote(round: u64, bytes: &[u8]) -> Option<Vote> {
 
 impl Journal {
     /// Starts a journal at the position of `replica` and returns its first write. It belongs with a
-    /// current [snapshot](write_snapshot).
+    /// current snapshot.
     pub fn new<S: InnerMachine>(
         owner: &Owner,
         replica: &Replica<S>,
@@ -170,7 +169,7 @@ impl Journal {
         (journal, Write { bytes, ..first })
     }
 
-    /// The same, for a journal that may have to go on.
+    /// The votes in slots that are not applied.
     pub(crate) fn votes(&self) -> &BTreeMap<u64, Vote> {
         &self.votes
     }
@@ -208,11 +207,6 @@ impl Journal {
     /// serves them as well.
     pub(crate) fn take_waits(&mut self) -> Vec<(InstanceId, u64)> {
         std::mem::take(&mut self.waits)
-    }
-
-    /// The votes in slots that are not applied.
-    pub fn into_votes(self) -> BTreeMap<u64, Vote> {
-        self.votes
     }
 
     /// Collects the replica's new entries. Returns false if it has installed another replica's
@@ -373,7 +367,7 @@ mod tests {
             assert!(journal.note(&mut replica));
             let write = journal.write(&replica).expect("somebody waits");
             // The replicas change while the disk works.
-            let mut replica = replica.in_epoch(&Members { epoch, list: vec![] });
+            replica.seat(Pid::new(0), &Members { epoch, list: vec![] });
             assert_eq!(write.done(&mut replica), expected, "epoch {epoch}");
         }
     }
@@ -435,7 +429,7 @@ mod tests {
         journals[0].extend(journal.seal(&replica).bytes);
         replica.restore(&other.snapshot()).expect("a snapshot");
         assert!(!journal.note(&mut replica), "the journal cannot go on");
-        let (mut journal, first) = Journal::new(&owner, &replica, journal.into_votes());
+        let (mut journal, first) = Journal::new(&owner, &replica, journal.votes().clone());
         journals.push(first.bytes);
         for slot in begins..ends {
             // In half of the slots it had no vote, or another one.

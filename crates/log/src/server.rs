@@ -122,12 +122,9 @@ use crate::platform::environment::Environment;
 use crate::platform::network::Network;
 use crate::progress::Health;
 use crate::replica::{CommitTimer, Replica, VOTES, WINDOW};
-use crate::{Config, Setup};
 use heardof_core::Pid;
 use heardof_net::clients::{MOST_UNUSED, TOO_MUCH_TO_READ};
-use heardof_net::{
-    Address, ClientId, Cluster, NetError, SHORTEST_SLEEP, Scheduler, ServeOptions, Served, serve_on,
-};
+use heardof_net::{Address, ClientId, SHORTEST_SLEEP, ServeOptions};
 use heardof_node::lineage::SILENT;
 use std::time::Duration;
 
@@ -218,42 +215,6 @@ pub struct Server<S, F: Protocol> {
 }
 
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
-    /// Runs process `me` of the cluster until [`Setup::ends`] returns true, or the replicas change.
-    /// Clients connect at the addresses in `members`. The replica, its disk and the protocol are
-    /// returned as they are then.
-    ///
-    /// # Errors
-    /// Those of [`heardof_net::serve`].
-    pub fn run(
-        cluster: &Cluster,
-        me: Pid,
-        (members, setup): (&Members, &Setup),
-        parts: Parts<S, F>,
-    ) -> Result<(Served, Parts<S, F>), NetError> {
-        let config =
-            Settings::from(Config { timeout: cluster.round_timeout, ..Config::from(setup) });
-        let mut server = Server::new(
-            &Environment::os(),
-            me,
-            members.clone(),
-            &config,
-            Directory::default(),
-            Beginning::Start,
-            parts,
-        );
-        // Its caller goes on with the members of the log, so it cannot be redirected.
-        server.changes.may_redirect = false;
-        let (options, clients, name) =
-            (server.options(), server.client_address(), server.name(me.index()));
-        let served = Scheduler::block_on(async |on| {
-            serve_on(&on, cluster, me, (&options, clients.as_ref()), &mut server).await
-        })?;
-        server
-            .finish()
-            .map(|(_, parts, _)| (served, parts))
-            .map_err(|error| error.into_public(name))
-    }
-
     pub(crate) fn new(
         env: &Environment,
         me: Pid,

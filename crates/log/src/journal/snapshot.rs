@@ -10,19 +10,8 @@ use std::io;
 /// How many bytes of a snapshot are in one entry.
 const CHUNK: usize = 1 << 20;
 
-/// A snapshot as the content of a file.
-pub fn write_snapshot(owner: &Owner, snapshot: &[u8]) -> Vec<u8> {
-    let mut file = vec![];
-    let write = |bytes: &[u8]| {
-        file.extend_from_slice(bytes);
-        Ok(())
-    };
-    write_snapshot_file(owner, &|take| take(snapshot), write).expect("memory can be written");
-    file
-}
-
-/// The same for a state that is written in pieces. Returns its length; `None` if the state machine
-/// has not written all of it.
+/// Writes a state that comes in pieces. Returns its length; `None` if the state machine has not
+/// written all of it.
 pub(crate) fn write_snapshot_file(
     owner: &Owner,
     state: &dyn Fn(&mut TakePiece<'_>) -> bool,
@@ -56,25 +45,6 @@ pub(crate) fn write_snapshot_file(
     put(MARK, Some(length), &[]).map(|()| Some(length))
 }
 
-/// Decodes the output of [`write_snapshot`].
-///
-/// # Errors
-/// If the file is incomplete or has another owner.
-pub fn read_snapshot(owner: &Owner, bytes: &[u8]) -> Result<Vec<u8>, Refusal> {
-    let mut entries = storage::recover(owner, bytes)?.entries;
-    let mark = entries.remove(&MARK);
-    let mut snapshot = Vec::with_capacity(bytes.len());
-    for entry in entries.into_values() {
-        if let Entry::Over { bytes } = entry {
-            snapshot.extend_from_slice(&bytes);
-        }
-    }
-    match mark {
-        Some(Entry::State { round, .. }) if round == snapshot.len() as u64 => Ok(snapshot),
-        _ => Err(Refusal::Damaged { at: bytes.len(), why: "the end of a snapshot is missing" }),
-    }
-}
-
 /// Reads a snapshot one part at a time, and returns its length. If it is refused, the parts that
 /// were visited must not be used.
 pub(crate) fn visit_snapshot(
@@ -99,7 +69,11 @@ pub(crate) fn visit_snapshot(
     let mut bytes = vec![];
     file.rewind()?;
     file.read_to_end(&mut bytes)?;
-    Ok(Err(read_snapshot(owner, &bytes)
-        .err()
-        .unwrap_or(Refusal::Damaged { at: 0, why: "the parts of a snapshot are out of order" })))
+    let mark = storage::recover(owner, &bytes).map(|mut recovered| recovered.entries.remove(&MARK));
+    Ok(mark.and_then(|mark| match mark {
+        Some(Entry::State { .. }) if !is_in_order => {
+            Err(Refusal::Damaged { at: 0, why: "the parts of a snapshot are out of order" })
+        }
+        _ => Err(Refusal::Damaged { at: bytes.len(), why: "the end of a snapshot is missing" }),
+    }))
 }

@@ -13,39 +13,8 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::ordering::chain::Boundary;
 use heardof_core::Pid;
-use std::net::SocketAddr;
 
 impl<S: InnerMachine> Replica<S> {
-    /// The same replica in the epoch of these members: those with which the log begins, or that it
-    /// is to join.
-    #[must_use]
-    pub fn in_epoch(mut self, members: &Members) -> Replica<S> {
-        self.membership.enter(members);
-        self
-    }
-
-    /// Returns the replica after a crash, and its cluster: the members `told` by others, or those
-    /// that it knew, if they are newer. `own` is its address for the others.
-    ///
-    /// A replica that has joined may have a state from before the slot that added it: it must not
-    /// conclude that it was removed. A replica that knows it is a member stays with the members it
-    /// knows, because all replicas may have lost the later slots; they then decide those again.
-    #[must_use]
-    pub fn rejoin(mut self, told: &Members, own: SocketAddr) -> (Replica<S>, Members) {
-        let known = self.membership.members();
-        let is_new = known.place(own).is_none() && known.epoch < told.epoch;
-        let members = if known.list.is_empty() || is_new {
-            self = self.in_epoch(told);
-            told.clone()
-        } else {
-            known.clone()
-        };
-        if let Some(me) = members.place(own) {
-            self.seat(Pid::new(me), &members);
-        }
-        (self, members)
-    }
-
     /// Makes this replica process `me` among these members, which may be of a later epoch than its
     /// state. A learner comes after them.
     pub(crate) fn seat(&mut self, me: Pid, members: &Members) {
@@ -240,66 +209,5 @@ impl<S: InnerMachine> Replica<S> {
         let mut next = self.next_epoch(me, incarnation);
         next.seat(me, members);
         next
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::machine::Plain;
-
-    #[test]
-    fn a_replica_that_has_recovered_knows_its_cluster() {
-        let at = |port: u16| SocketAddr::from(([127, 0, 0, 1], port));
-        let members = |epoch, ports: &[u16]| Members {
-            epoch,
-            list: ports.iter().map(|p| Member { peer: at(*p), door: at(*p), life: 0 }).collect(),
-        };
-        // The members on its disk, those that others know, its address, and the epoch and process
-        // id with which it goes on.
-        let table = [
-            (
-                "it has lived before, and knows better",
-                members(1, &[1, 2, 3]),
-                members(0, &[1, 2]),
-                3,
-                (1, Some(2)),
-            ),
-            (
-                "it has joined, and learned nothing yet",
-                members(0, &[]),
-                members(1, &[1, 2]),
-                2,
-                (1, Some(1)),
-            ),
-            (
-                "it has joined, and has the state of before",
-                members(0, &[1]),
-                members(1, &[1, 2]),
-                2,
-                (1, Some(1)),
-            ),
-            (
-                "the others have moved, and perhaps forgotten it",
-                members(0, &[1, 2]),
-                members(1, &[2, 3]),
-                2,
-                (0, Some(1)),
-            ),
-            ("it has been removed", members(2, &[1]), members(0, &[1, 2]), 2, (2, None)),
-        ];
-        for (case, known, told, own, (epoch, place)) in table {
-            let mut replica = Replica::new(Pid::new(0), 1, 7, Plain::default());
-            _ = replica.membership.restore(known, vec![], replica.voter(0));
-            replica.membership.follow_log();
-            let (replica, members) = replica.rejoin(&told, at(own));
-            let found = (replica.epoch(), members.place(at(own)));
-            assert_eq!((found, members.epoch), ((epoch, place), epoch), "{case}");
-            assert!(
-                place.is_none_or(|place| replica.me == Pid::new(place)
-                    && replica.membership.n() == members.list.len()),
-                "{case}"
-            );
-        }
     }
 }

@@ -125,21 +125,14 @@ impl Membership {
         self.members.epoch > self.epoch
     }
 
-    /// Enters the epoch of these members. Only the first members are not in the log.
-    pub(super) fn enter(&mut self, members: &Members) {
-        self.epoch = members.epoch;
-        if members.epoch == 0 {
-            self.members = members.clone();
-        }
-    }
-
-    /// The same with their number. It keeps first members that it knows already.
+    /// Enters the epoch of these members. Only the first members are not in the log, and it keeps
+    /// those if it knows them already.
     pub(super) fn seat(&mut self, members: &Members) {
         self.is_seated = true;
         self.n = members.list.len();
         self.epoch = members.epoch;
-        if self.members.list.is_empty() {
-            self.enter(members);
+        if self.members.list.is_empty() && members.epoch == 0 {
+            self.members = members.clone();
         }
     }
 

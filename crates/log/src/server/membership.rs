@@ -25,7 +25,7 @@ pub(super) struct Changes {
     pub(super) is_retired: bool,
     /// The members with which this replica is to [begin anew](super::Ending::Redirected).
     pub(super) redirect: Option<Members>,
-    pub(super) may_redirect: bool,
+    may_redirect: bool,
     /// A member has reported the epoch after the next, so most members have begun the next.
     is_outrun: bool,
     /// When the change that the leader wants to propose was last requested.
