@@ -27,7 +27,6 @@
 
 use crate::cluster::Charter;
 use crate::cluster::members::Members;
-use crate::hex::{from_hex, to_hex};
 use heardof_core::datum::{Datum, Sort};
 use heardof_core::value::{DecodeError, Value, take};
 use heardof_core::{MAX_PROCESSES, Pid};
@@ -227,11 +226,11 @@ impl Batch {
     }
 
     pub(crate) fn to_hex(&self) -> String {
-        to_hex(&self.0)
+        hex::encode(&*self.0)
     }
 
     pub(crate) fn from_hex(text: &str) -> Option<Batch> {
-        Batch::from_bytes(&from_hex(text)?).ok()
+        Batch::from_bytes(&hex::decode(text).ok()?).ok()
     }
 
     #[inline]

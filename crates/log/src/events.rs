@@ -1,7 +1,8 @@
 //! Events of a replica, for its operator.
 
-use std::fmt::{self, Display, Write as _};
+use std::fmt::{self, Display};
 use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
 
 pub(crate) const COMMAND_FAILED: &str = "command_failed";
 pub(crate) const UNPROVED: &str = "unproved";
@@ -102,36 +103,10 @@ impl EventSink {
 
 /// Formats milliseconds since 1970 as `2026-12-17T19:09:05.120Z`.
 pub fn date(unix: u64) -> String {
-    let (mut day, milliseconds) = (unix / 86_400_000, unix % 86_400_000);
-    let (mut year, mut month) = (1970, 0);
-    let is_leap =
-        |year: u64| year.is_multiple_of(4) && !year.is_multiple_of(100) || year.is_multiple_of(400);
-    while day >= 365 + u64::from(is_leap(year)) {
-        day -= 365 + u64::from(is_leap(year));
-        year += 1;
-    }
-    let months = [31, 28 + u64::from(is_leap(year)), 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
-    while day >= months[month] {
-        day -= months[month];
-        month += 1;
-    }
-    let (seconds, mut text) =
-        (milliseconds / 1000, format!("{year}-{:02}-{:02}", month + 1, day + 1));
-    // Nothing goes wrong with a string.
-    let _ = write!(
-        text,
-        "T{:02}:{:02}:{:02}.{:03}Z",
-        seconds / 3600,
-        seconds / 60 % 60,
-        seconds % 60,
-        milliseconds % 1000
-    );
-    text
+    // The format ends with the year 9999.
+    let time = UNIX_EPOCH + Duration::from_millis(unix.min(253_402_300_799_999));
+    humantime::format_rfc3339_millis(time).to_string()
 }
-
-/// The earlier name of [`Event`].
-#[deprecated(note = "renamed to `Event`")]
-pub type News = Event;
 
 #[cfg(test)]
 mod tests {
@@ -153,6 +128,7 @@ mod tests {
             (951_825_599_999, "2000-02-29T11:59:59.999Z"),
             (1_767_225_600_000, "2026-01-01T00:00:00.000Z"),
             (4_107_542_400_000, "2100-03-01T00:00:00.000Z"),
+            (u64::MAX, "9999-12-31T23:59:59.999Z"),
         ] {
             assert_eq!(date(unix), expected);
         }

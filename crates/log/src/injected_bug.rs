@@ -146,10 +146,6 @@ heardof_core::bugs! {
     ForgottenResubmitted "forgotten-resubmitted",
     /// Commands with the same id are compared by the positions of their fields.
     CommandsByPosition "commands-by-position",
-    /// A command gets a tag that a member of an earlier release cannot read.
-    TagTooNew "tag-too-new",
-    /// Commands are grouped although a member of an earlier release cannot read that.
-    GroupTooNew "group-too-new",
     /// A program proposes its own version of the commands, whatever the other members understand.
     NewestVersionProposed "newest-version-proposed",
     /// A subscriber is not told that a snapshot has replaced entries.

@@ -93,7 +93,6 @@ mod erased;
 mod error;
 pub mod events;
 mod handle;
-mod hex;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
 #[cfg(not(feature = "canaries"))]

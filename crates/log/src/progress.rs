@@ -142,8 +142,6 @@ pub struct Health {
     pub differing: usize,
     /// The identity of the cluster. `None` until all members have answered at the first start.
     pub cluster: Option<ClusterId>,
-    /// The protocol whose formats are written.
-    pub(crate) protocol: u32,
     pub(crate) formats: Formats,
     pub(crate) versions: VersionSurvey,
     /// It serves, and no replica has reported more slots than it has applied.

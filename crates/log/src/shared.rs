@@ -7,7 +7,6 @@ use crate::{Error, Pending};
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::{Mutex, MutexGuard};
 
-pub use crate::hex::{from_hex, to_hex};
 pub use crate::request::waiters::Waiters;
 pub use heardof_algorithms_log::PROOFS;
 

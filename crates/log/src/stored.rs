@@ -4,3 +4,4 @@
 //! The data of every release must open whole. `testdata/releases` has samples.
 
 pub(crate) mod earlier_digest;
+pub(crate) mod zeroed_journal;

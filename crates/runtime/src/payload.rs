@@ -76,7 +76,7 @@ pub(crate) trait Content: Sized {
 
     fn from_datum(datum: &Datum) -> Option<Self> {
         let Datum::Text(text) = datum else { return None };
-        Self::parse(shared::from_hex(text)?)
+        Self::parse(hex::decode(text).ok()?)
     }
 
     fn encode(&self, out: &mut Vec<u8>) {
@@ -119,7 +119,7 @@ impl Content for Bytes {
 }
 
 fn hex(bytes: &[u8]) -> Datum {
-    Datum::Text(shared::to_hex(bytes).into())
+    Datum::Text(hex::encode(bytes).into())
 }
 
 /// Implements [`Value`] and the standard traits for `$name<T>($content, PhantomData)`, without

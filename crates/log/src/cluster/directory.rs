@@ -187,8 +187,9 @@ impl Directory {
                      addresses"
                 ))
             };
-            let parse =
-                |bytes: Vec<u8>| directory.read(&String::from_utf8_lossy(&bytes)).ok_or_else(wrong);
+            let parse = |bytes: Vec<u8>| {
+                directory.read(&encoding_rs::UTF_8.decode(&bytes).0).ok_or_else(wrong)
+            };
             let read = files.read(&path).and_then(|bytes| bytes.map_or(Ok(()), parse));
             read.map_err(|error| NetError::File { path: path.clone(), error })?;
             directory.file = Some((files.clone(), path));
@@ -202,7 +203,7 @@ impl Directory {
     }
 
     fn read(&mut self, text: &str) -> Option<()> {
-        let mut lines = text.trim_start_matches('\u{feff}').lines();
+        let mut lines = text.lines();
         lines.next().filter(|line| *line == FORMAT)?;
         for line in lines {
             let [kind, peers, clients] = line.split(' ').collect::<Vec<_>>()[..] else {

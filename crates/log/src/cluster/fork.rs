@@ -75,7 +75,7 @@ impl Fork {
 
     /// Parses the output of [`Display`](fmt::Display).
     pub(crate) fn parse(text: &str) -> Option<Fork> {
-        let lines: Vec<&str> = text.trim_start_matches('\u{feff}').lines().collect();
+        let lines: Vec<&str> = text.lines().collect();
         let [FORMAT, kept, slot, epoch, charter] = lines[..] else { return None };
         Some(Fork {
             kept: kept.strip_prefix("kept ")?.parse().ok()?,

@@ -35,7 +35,7 @@ pub(crate) struct Confirmation {
 }
 
 /// The last confirmation of each directory that has voted for another member, as lines of
-/// `witness IDENTITY CONFIRMATION`. The latest directory comes last: 0.1.6 keeps only that line.
+/// `witness IDENTITY CONFIRMATION`. The latest directory comes last.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Witness(Vec<(SocketAddr, Confirmation)>);
 

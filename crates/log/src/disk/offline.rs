@@ -122,7 +122,7 @@ impl Files {
         let Some(bytes) = self.env.files.read(&self.directory.join(RECOVERING))? else {
             return Ok(None);
         };
-        let fork = Fork::parse(&String::from_utf8_lossy(&bytes));
+        let fork = Fork::parse(&encoding_rs::UTF_8.decode(&bytes).0);
         fork.map(Some).ok_or_else(|| io::Error::other(Obstacle::UnknownRecovery))
     }
 

@@ -2,9 +2,9 @@
 //!
 //! A journal is filled with [`FILLER`] before it is used, and at least [`TRAILER`] bytes of it stay
 //! behind the last write. A crash leaves each sector of that write either written or filled.
-//! Anything else after the last valid batch is damage: zeros, garbage, the end of the file. Earlier
-//! releases fill with zeros, so in their journals a zeroed end looks like an unused one.
+//! Anything else after the last valid batch is damage: zeros, garbage, the end of the file.
 
+use crate::stored::zeroed_journal;
 use heardof_node::storage::{self, HEADER, Owner, Refusal, VisitEntry, batch_length, visit_batch};
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
@@ -16,7 +16,7 @@ pub(crate) const TRAILER: usize = 8;
 /// The smallest unit that a disk writes atomically.
 pub(crate) const SECTOR: usize = 512;
 /// The magic number and the length, with which a batch begins.
-const BATCH_HEAD: usize = 8;
+pub(crate) const BATCH_HEAD: usize = 8;
 const MAGIC: &[u8] = b"BTCH";
 const CHECKSUM: usize = 4;
 
@@ -81,13 +81,8 @@ pub(super) fn visit_plain(
     let mut rest = vec![];
     file.seek(SeekFrom::Start(at as u64))?;
     file.read_to_end(&mut rest)?;
-    if is_all(&rest, 0) {
-        return Ok(Ok(Tail::Unfilled { at }));
-    }
-    if at == 0 && is_all(&rest[..rest.len().min(HEADER)], 0) {
-        // An earlier release may have torn the first write of a journal. No batch can follow that.
-        let damaged = Refusal::Damaged { at, why: "the header is zeroed" };
-        return Ok(if has_valid_batch(&rest) { Err(damaged) } else { Ok(Tail::Unfilled { at }) });
+    if let Some(tail) = zeroed_journal::tail(at, &rest) {
+        return Ok(tail);
     }
     if at == 0 || !is_all(&rest, FILLER) {
         // This finds a foreign header, a flipped bit, and valid batches after an invalid one.
@@ -118,19 +113,10 @@ pub(crate) fn needed_length(owner: &Owner, mut file: impl Read + Seek) -> io::Re
     Ok(is_all(&rest, FILLER).then_some(needed))
 }
 
-fn is_all(bytes: &[u8], byte: u8) -> bool {
+pub(crate) fn is_all(bytes: &[u8], byte: u8) -> bool {
     // A comparison of slices is fast in a debug build too, and a journal has megabytes of filler.
     let expected = [byte; 4096];
     bytes.chunks(expected.len()).all(|chunk| expected.starts_with(chunk))
-}
-
-fn has_valid_batch(bytes: &[u8]) -> bool {
-    let is_valid = |rest: &[u8]| {
-        let batch = rest.get(..batch_length(*rest.first_chunk()?)?)?;
-        let number = u64::from_le_bytes(*batch[BATCH_HEAD..].first_chunk()?);
-        (number > 0 && visit_batch(batch, number, &mut |_, _, _| ())).then_some(())
-    };
-    (0..bytes.len()).any(|at| is_valid(&bytes[at..]).is_some())
 }
 
 /// Classifies `rest`, which begins at offset `at` of its file and not with a valid batch.

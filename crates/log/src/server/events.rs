@@ -50,8 +50,8 @@ impl Events {
     pub(super) fn report_stall(&mut self, applied: u64, segment: &Segment) {
         if self.stalled_at.replace(applied) != Some(applied) {
             let why = "a majority answers, but the algorithm commits nothing; the log leaves it \
-                       when all members are up and have it (see `Builder::accepting`), and the \
-                       formats are final; if a member is gone, recover";
+                       when all members are up and have it (see `Builder::accepting`); if a member is \
+                       gone, recover";
             let event = Event::warn("ordering_stalled").with("ordering", &segment.ordering);
             self.emit(&event.with("why", why));
             self.stalls += 1;

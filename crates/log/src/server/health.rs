@@ -5,7 +5,6 @@ use super::catch_up::SETTLED;
 use super::identity::Verdict;
 use super::readiness::{Reach, Stage};
 use super::{Protocol, Server, warm_up};
-use crate::cluster::PROTOCOL;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::machine::InnerMachine;
@@ -91,7 +90,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             verified,
             differing,
             cluster,
-            protocol: PROTOCOL,
             formats,
             versions: self.survey_versions(),
             is_caught_up,

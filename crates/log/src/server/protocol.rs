@@ -62,7 +62,6 @@ pub trait ReplicaHandle {
         usize::MAX
     }
     /// Gives the state machine a read at once, without asking other replicas, and drops its answer.
-    #[doc(hidden)]
     fn read_applied(&mut self, _read: &[u8]) {}
     /// Sends something to the client at once, not in the order of commands.
     fn say(&mut self, bytes: &[u8]);
@@ -149,10 +148,8 @@ pub trait Embedded {
         false
     }
     /// The turn sends its answers now.
-    #[doc(hidden)]
     fn note_answers(&mut self) {}
     /// The turn has begun and has sent its answers at these times, in nanoseconds.
-    #[doc(hidden)]
     fn end_turn(&mut self, _began: u64, _answered_at: u64) {}
     /// Whether the replica is to end, as with [`Setup::ends`](crate::Setup::ends).
     fn ends(&self) -> bool {

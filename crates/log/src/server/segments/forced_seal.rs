@@ -29,8 +29,8 @@ impl<S: InnerMachine, F: Protocol> Segmented<'_, S, F> {
         let event = Event::warn("ordering_failed").with("ordering", &segment.ordering);
         events.emit(&event.with("why", &why).with(
             "next",
-            "the log leaves the algorithm when all members are up and the formats are final; if \
-             a member is gone and the others commit nothing, recover",
+            "the log leaves the algorithm when all members are up; if a member is gone and the \
+             others commit nothing, recover",
         ));
         self.failure = Some(why);
     }

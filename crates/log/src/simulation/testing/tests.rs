@@ -216,11 +216,8 @@ fn a_clone_that_changes_with_its_original_is_found() {
 
 impl StateMachine for Scores {
     fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
-        let sum = State::apply(
-            self,
-            (command[0], command[1].into()),
-            &Entry::new(Default::default(), 1),
-        );
+        let sum =
+            State::apply(self, (command[0], command[1].into()), &Entry::new(Default::default(), 1));
         answer.extend(sum.to_le_bytes());
     }
 
