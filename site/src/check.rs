@@ -162,7 +162,7 @@ impl Check<'_> {
     fn finding(&self, violation: &Violation) -> Finding {
         let Violation { kind, property, explanation, run, .. } = violation;
         let property = property.clone();
-        let named = if *kind == property { String::new() } else { format!(" `{property}`") };
+        let named = if kind.word() == property { String::new() } else { format!(" `{property}`") };
         let title = format!("{kind}{named}, n = {}: {explanation}", run.n);
         if !report::has_run(violation) {
             return Finding { property, title, run: None, remark: None };
@@ -172,8 +172,7 @@ impl Check<'_> {
             Err("it does not start from inputs".to_string())
         } else {
             let subject = self.source.subject(self.model);
-            import::counterexample(self.model, &subject, run, self.max_late)
-                .map_err(String::from)
+            import::counterexample(self.model, &subject, run, self.max_late).map_err(String::from)
         };
         match imported {
             Ok(run) => {

@@ -1,4 +1,4 @@
-//! The independent checker of proofs.
+//! The independent checker of proofs. This crate is internal, and has no stable API.
 //!
 //! A certificate has a condition (assumptions, the negated goal among them) and the steps of a
 //! refutation. Nothing in it is trusted:
@@ -61,7 +61,6 @@ use clauses::Clauses;
 use condition::Expected;
 pub use script::{Solver, SolverProgram};
 use std::fmt;
-use std::path::{Path, PathBuf};
 use term::{Term, int, junction, make, not, raw, word};
 
 /// What was accepted.
@@ -121,26 +120,6 @@ pub fn check_condition(
         .read(condition)
         .map_err(|r| Rejected { line: 0, why: format!("in the condition itself, {r}") })?;
     Checker::new(Some(Expected::new(condition))).read(certificate)?.conclude(solver)
-}
-
-/// Checks every file `*.cert` of a directory, in the order of their names.
-///
-/// # Errors
-/// When the directory or a file cannot be read.
-pub fn check_directory(
-    directory: &Path,
-    solver: &dyn Solver,
-) -> std::io::Result<Vec<(PathBuf, Result<Accepted, Rejected>)>> {
-    let entries = std::fs::read_dir(directory)?
-        .map(|entry| entry.map(|e| e.path()))
-        .collect::<std::io::Result<Vec<PathBuf>>>()?;
-    let mut files: Vec<PathBuf> =
-        entries.into_iter().filter(|path| path.extension().is_some_and(|e| e == "cert")).collect();
-    files.sort();
-    files
-        .into_iter()
-        .map(|path| Ok((path.clone(), check(&std::fs::read_to_string(path)?, solver))))
-        .collect()
 }
 
 /// The kinds of line, in the order in which they come.

@@ -26,7 +26,7 @@ fn proofs() -> Vec<(String, Vec<Sexp>)> {
 #[ignore = "slow"]
 fn no_random_corruption_is_accepted_unless_it_is_another_proof() {
     let Some([z3, cvc5]) = solvers(20) else { return };
-    let mut chance = Chance(1);
+    let mut chance = Chance::new(1);
     let (mut rejected, mut still) = (0, 0);
     for (name, right) in proofs() {
         for kind in KINDS.iter().chain(&KINDS) {

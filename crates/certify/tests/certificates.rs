@@ -2,9 +2,7 @@
 //! below is rejected for its reason.
 
 use crate::solvers::solvers;
-use heardof_certify::{
-    Accepted, Rejected, Solver, SolverProgram, check, check_condition, check_directory,
-};
+use heardof_certify::{Accepted, Rejected, Solver, SolverProgram, check, check_condition};
 use std::cell::Cell;
 use std::path::Path;
 
@@ -16,13 +14,16 @@ fn testdata(name: &str) -> String {
 #[test]
 fn every_certificate_is_accepted_by_both_solvers() {
     let Some([z3, cvc5]) = solvers(20) else { return };
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata");
+    let entries = std::fs::read_dir(directory).expect("testdata can be read").flatten();
+    let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
+    let names = Vec::from_iter(names.filter(|name| name.ends_with(".cert")));
+    assert_eq!(names.len(), 15);
+
     for solver in [z3, cvc5] {
-        let results =
-            check_directory(&Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata"), &solver)
-                .expect("testdata can be read");
-        assert_eq!(results.len(), 15);
-        for (path, result) in results {
-            assert!(result.is_ok(), "{}: {result:?}", path.display());
+        for name in &names {
+            let result = check(&testdata(name), &solver);
+            assert!(result.is_ok(), "{name}: {result:?}");
         }
     }
 }

@@ -27,8 +27,7 @@ pub fn scheduled(algorithm: &Algorithm) -> Result<Option<Interpreted>, CheckErro
     explored_machine(&Interpreted::new(algorithm.clone()))
 }
 
-/// [`scheduled`] for the algorithm of a machine. **No stable API.**
-#[doc(hidden)]
+/// [`scheduled`] for the algorithm of a machine.
 pub fn explored_machine(machine: &dyn Machine) -> Result<Option<Interpreted>, CheckError> {
     if let Some(plain) = calls::without_assertions(machine.algorithm()).map(Interpreted::new) {
         return Ok(Some(explored_machine(&plain)?.unwrap_or(plain)));
@@ -40,8 +39,7 @@ pub fn explored_machine(machine: &dyn Machine) -> Result<Option<Interpreted>, Ch
     Ok(Some(scheduled_machine(&extended)?.unwrap_or(extended)))
 }
 
-/// The same for the coordinators alone. **No stable API.**
-#[doc(hidden)]
+/// The same for the coordinators alone.
 pub fn scheduled_machine(machine: &dyn Machine) -> Result<Option<Interpreted>, CheckError> {
     let algorithm = machine.algorithm();
     if algorithm.coordinator.is_none()

@@ -69,8 +69,7 @@ pub struct Round {
 }
 
 impl Round {
-    /// What each process is given. **No stable API.**
-    #[doc(hidden)]
+    /// What each process is given.
     pub fn acts(&self) -> Vec<round::Act> {
         let act = |p: usize| {
             let coin = self.coins[p] == Some(true);
@@ -104,8 +103,7 @@ impl Counterexample {
         Ok(())
     }
 
-    /// What each round means for the clients, if the algorithm is `Linearizable`. **No stable API.**
-    #[doc(hidden)]
+    /// What each round means for the clients, if the algorithm is `Linearizable`.
     pub fn calls(&self, machine: &dyn Machine) -> Option<Vec<Vec<Calls>>> {
         let object = Object::of(&*machine.typed_program().ok()?).ok()??;
         let of = |(k, round): (usize, &Round)| {

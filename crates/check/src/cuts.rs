@@ -16,7 +16,6 @@ use std::fmt;
 
 /// What a check left out within the sizes and phases of its [`Scope`].
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
 pub struct Cuts {
     /// The domains of which only some values were tried.
     pub domains: Vec<Cut>,
@@ -28,7 +27,6 @@ pub struct Cuts {
 
 /// A domain of which only some values were tried.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Cut {
     /// The domain.
     pub domain: Domain,
@@ -39,7 +37,6 @@ pub struct Cut {
 
 /// Something whose values a check enumerates.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Domain {
     /// The local states of an induction.
     States,
@@ -55,7 +52,6 @@ pub enum Domain {
 
 /// A search for violations beyond a cut.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Probe {
     /// What it tried.
     pub beyond: Beyond,
@@ -65,7 +61,6 @@ pub struct Probe {
 
 /// What a [`Probe`] tries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Beyond {
     /// Parameters above n, near a constant of the algorithm, or with a longer `Vec`.
     Parameters,

@@ -4,6 +4,7 @@
 //! If it ends all runs of an initial configuration, any claim about later rounds is true for no
 //! good reason. Induction cannot see that, so it explores runs.
 
+use crate::ViolationKind;
 use crate::options::{CheckError, MAX_N, Options};
 use crate::requirement::{Reason, Status};
 use crate::run::{Monitor, assess};
@@ -64,7 +65,11 @@ pub fn runs_end(machine: &dyn Machine) -> Option<usize> {
 
         let begins = found.report.figures.iter().any(|figures| figures.successors > 0);
         let is_vacuous = has(Reason::NoRuns)
-            || found.report.violations.iter().any(|violation| violation.kind == "vacuous");
+            || found
+                .report
+                .violations
+                .iter()
+                .any(|violation| violation.kind == ViolationKind::Vacuous);
         has_run |= begins && !is_vacuous;
         cut_short.extend((begins && is_vacuous).then_some(n));
     }

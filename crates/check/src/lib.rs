@@ -1,4 +1,5 @@
-//! Explicit-state checking of Heard-Of algorithms for small n.
+//! Explicit-state checking of Heard-Of algorithms for small n. This crate is internal, and has no
+//! stable API.
 //!
 //! * [`run`]: `check`, all sizes, parameters and initial configurations; [`options`]: what to
 //!   check, and what is refused
@@ -12,7 +13,7 @@
 //!   predicates and thresholds
 //! * `step`, `joint`: one round of the whole system, as a product of the distinct outcomes of its
 //!   processes
-//! * [`induct`]: every state that satisfies the invariants, reachable or not, through one round
+//! * [`induction`]: every state that satisfies the invariants, reachable or not, through one round
 //! * [`fault`]: what may be heard instead of what was sent
 //! * `explore`, `live`: everything reachable; leads-to under good phases
 //! * `diagram`: the same safety on sets of states, where that is faster
@@ -37,7 +38,7 @@ mod footprint;
 mod formula;
 mod guided;
 mod hash;
-pub mod induct;
+mod induct;
 #[cfg(not(feature = "canaries"))]
 mod injected_bug;
 #[cfg(feature = "canaries")]
@@ -62,6 +63,7 @@ pub mod sift;
 mod step;
 mod symmetry;
 mod text;
+mod violation;
 mod waiting;
 mod walk;
 mod work;
@@ -72,11 +74,8 @@ pub use induct::{InductionFigures, InductionReport, assess_induction, induction}
 pub use limits::{Interrupt, Limit};
 pub use options::{CheckError, Options, Values};
 pub use requirement::{Assessment, Requirement, Status};
-#[doc(hidden)]
 pub use roles::differ_in_order;
 pub use run::search::{Search, Searched, search};
-pub use run::{
-    Figures, Monitor, Progress, Report, Violation, assess, check, check_reporting, check_until,
-    least_room, least_room_monitored,
-};
-pub use sift::{Sifted, sift, sift_monitored};
+pub use run::{Figures, Monitor, Progress, Report, assess, check, least_room};
+pub use sift::{Sifted, sift};
+pub use violation::{Violation, ViolationKind};

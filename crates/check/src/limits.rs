@@ -34,7 +34,6 @@ pub const MAX_SUCCESSORS: usize = 1 << 24;
 
 /// A resource that has run out.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Limit {
     /// Wall-clock time.
     Time,
@@ -92,7 +91,7 @@ impl Interrupt {
 #[derive(Clone, Copy, Default, Debug)]
 pub(crate) struct Signals<'a> {
     pub(crate) interrupt: Option<&'a Interrupt>,
-    /// The deadline of sizes that may be left out.
+    /// Set when a search needs the result no more.
     pub(crate) late: Option<&'a AtomicBool>,
     /// The work that a search allows. Every poll counts as work, so a loop must poll about once per
     /// step of constant cost.
@@ -131,7 +130,6 @@ impl Signals<'_> {
 
 /// Why a check ended before it had covered the requested sizes.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Cause {
     /// An [`Interrupt`] was raised.
     Limit(Limit),
@@ -144,7 +142,6 @@ pub enum Cause {
 
 /// The first requested size that a check did not finish.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Incomplete {
     /// The number of processes.
     pub n: usize,

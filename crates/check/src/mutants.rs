@@ -20,12 +20,8 @@
 
 mod goals;
 
-pub use goals::{default_every_n, default_sizes, judge_goals};
-#[doc(hidden)]
-pub use goals::{goal_options, judge_with};
-#[doc(hidden)]
-pub use heardof_mutate::with_references;
+pub use goals::{default_every_n, default_sizes, goal_options, judge_goals};
 pub use heardof_mutate::{
     Judgement, Kill, KillKind, Matrix, MatrixOptions, Mutant, Reasons, ReasonsError, Row,
-    Survivors, generate, run_matrix, surface,
+    Survivors, generate, run_matrix, surface, with_references,
 };

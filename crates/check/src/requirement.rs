@@ -20,7 +20,6 @@ use std::fmt;
 /// The complete result of a check: a [`Report`](crate::Report) or an
 /// [`InductionReport`](crate::InductionReport), and what it covers.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Assessment<R> {
     /// Figures of the sizes that were finished, violations and notes.
     pub report: R,
@@ -32,8 +31,7 @@ pub struct Assessment<R> {
     pub scope: Vec<Scope>,
     /// What was left out within these bounds.
     pub cuts: Cuts,
-    /// What the algorithm declares, and the explored runs contain. **No stable API.**
-    #[doc(hidden)]
+    /// What the algorithm declares, and the explored runs contain.
     pub contents: Vec<Element>,
 }
 
@@ -74,7 +72,6 @@ impl<R> Assessment<R> {
 
 /// A marked function and its result.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Requirement {
     /// The name of the function.
     pub name: String,
@@ -107,7 +104,6 @@ impl Requirement {
 
 /// The result for one marked function.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Status {
     /// It holds for the reported sizes and rounds.
     Holds,
@@ -154,7 +150,6 @@ impl Status {
 
 /// Why a function is unknown or not covered.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[non_exhaustive]
 pub enum Reason {
     /// [`Options::liveness`](crate::Options::liveness) is off.
     LivenessOff,

@@ -5,7 +5,6 @@ mod batch;
 pub(crate) mod cases;
 mod contents;
 mod covered;
-#[doc(hidden)]
 pub mod engines;
 pub(crate) mod gaps;
 mod glance;
@@ -19,7 +18,6 @@ mod stall;
 mod termination;
 mod witness;
 
-use crate::counterexample::Counterexample;
 use crate::cuts::Probe;
 use crate::domain::{self, Widened};
 use crate::explore::{Budget, Halt};
@@ -32,6 +30,7 @@ use crate::predicate::{Rule, Unsupported, of_round};
 use crate::quorums::tightest;
 use crate::requirement::{Assessment, Reason, is_liveness};
 use crate::text::{Engine, Facts};
+use crate::violation::Violation;
 use assemble::assemble;
 use batch::{Batch, Outcome};
 use cases::{admissible, cases};
@@ -43,7 +42,6 @@ use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Datum, Pid, Set, Sort};
 use heardof_lean::LeanSort;
-use std::sync::atomic::AtomicBool;
 
 /// The figures of one size and one value of the parameters.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -76,19 +74,6 @@ pub struct Figures {
     pub blocked: u64,
     /// The same with no process halted: runs that no admissible run continues.
     pub dead_ends: u64,
-}
-
-/// A violation with a run that shows it.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Violation {
-    /// The name of what is violated, `validity` say, or `stuck`.
-    pub property: String,
-    /// How: "property", "invariant", "lemma", "liveness", "stuck", "vacuous".
-    pub kind: &'static str,
-    /// In words.
-    pub explanation: String,
-    /// The run.
-    pub run: Counterexample,
 }
 
 /// What `check` found.
@@ -162,8 +147,7 @@ impl<'a> Monitor<'a> {
     }
 }
 
-/// The systems that fill the roles of `a`, with these `fixed` parameters. **No stable API.**
-#[doc(hidden)]
+/// The systems that fill the roles of `a`, with these `fixed` parameters.
 pub fn role_sizes(a: &Algorithm, fixed: &[(String, Datum)]) -> Sizes {
     if !a.parameters.has_roles() {
         return Sizes::default();
@@ -260,35 +244,7 @@ pub fn check(
     options: &Options,
     progress: &(dyn Fn(Progress) + Sync),
 ) -> Result<Report, CheckError> {
-    check_until(machine, options, progress, &AtomicBool::new(false))
-}
-
-/// The same with a deadline: once `late` is true, cases that the user did not request are left out
-/// and reported.
-pub fn check_until(
-    machine: &dyn Machine,
-    options: &Options,
-    progress: &(dyn Fn(Progress) + Sync),
-    late: &AtomicBool,
-) -> Result<Report, CheckError> {
-    check_reporting(machine, options, progress, &|_| {}, late)
-}
-
-/// As [`check_until`]. `on_violation` gets the violations of one number of processes before the
-/// next number begins.
-pub fn check_reporting(
-    machine: &dyn Machine,
-    options: &Options,
-    progress: &(dyn Fn(Progress) + Sync),
-    on_violation: &dyn Fn(&Violation),
-    late: &AtomicBool,
-) -> Result<Report, CheckError> {
-    let monitor = Monitor {
-        progress,
-        on_violation,
-        signals: Signals { late: Some(late), ..Signals::default() },
-    };
-    let mut assessment = assess(machine, options, monitor)?;
+    let mut assessment = assess(machine, options, Monitor::default().on_progress(progress))?;
     assessment.report.notes.extend(assessment.undecided());
     assessment.into_report()
 }
@@ -308,8 +264,7 @@ pub fn assess(
 }
 
 /// [`assess`] with every reduction except the renaming of stored process ids, for tests of that
-/// reduction. **No stable API.**
-#[doc(hidden)]
+/// reduction.
 pub fn assess_without_renamed_ids(
     machine: &dyn Machine,
     options: &Options,
@@ -332,8 +287,7 @@ fn assess_with(
     options.validate()?;
     let facts = restrict(facts(machine, options));
     let text = Interpreted::of(machine);
-    let batch =
-        Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });
+    let batch = Batch::new(machine, &text, &facts, options, monitor.signals);
     let mut sweep = Sweep::default();
     sweep.run(batch, monitor, default_sizes(batch)?)?;
     let largest = sweep.rows.iter().map(|row| row.figures.n).max().unwrap_or(0);
@@ -403,13 +357,7 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
         }
         _ => None,
     };
-    // A vacuous specification is blamed on a list of predicates.
-    let violated = |name: &str| {
-        report
-            .violations
-            .iter()
-            .any(|violation| violation.property.split(", ").any(|blamed| blamed == name))
-    };
+    let violated = |name: &str| report.violations.iter().any(|violation| violation.blames(name));
     let mut requirements = coverage.requirements(a, violated, skipped);
     report.notes.extend(batch.add_witnesses(&rows, &mut requirements));
     stall::attach(&rows, &mut requirements);
@@ -421,19 +369,14 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
 }
 
 /// What is violated within few rounds at the one size above `looked_at` at which the thresholds of
-/// the text leave least room; and that size.
-pub fn least_room(machine: &dyn Machine, looked_at: usize) -> Option<(usize, Vec<Violation>)> {
-    least_room_monitored(machine, looked_at, Monitor::default())
-}
-
-/// As [`least_room`]. An interrupt of `monitor` ends the search without a result.
-pub fn least_room_monitored(
+/// the text leave least room; and that size. An interrupt ends the search without a result.
+pub fn least_room(
     machine: &dyn Machine,
     looked_at: usize,
     monitor: Monitor<'_>,
 ) -> Option<(usize, Vec<Violation>)> {
     if let Some(explored) = crate::coordinators::explored_machine(machine).ok()? {
-        return least_room_monitored(&explored, looked_at, monitor);
+        return least_room(&explored, looked_at, monitor);
     }
     let options = &Options::default();
     let facts = &facts(machine, options);
@@ -664,7 +607,7 @@ fn smallest_of_each(mut violations: Vec<Violation>) -> Vec<Violation> {
         (v.run.n, v.run.rounds.len(), v.run.byzantine.len(), v.run.altered(), v.run.dropped())
     };
     violations.lean_sort_by(|x, y| {
-        x.property.cmp(&y.property).then(x.kind.cmp(y.kind)).then(size(x).cmp(&size(y)))
+        x.property.cmp(&y.property).then(x.kind.cmp(&y.kind)).then(size(x).cmp(&size(y)))
     });
     violations.dedup_by(|later, earlier| {
         later.property == earlier.property && later.kind == earlier.kind

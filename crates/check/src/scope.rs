@@ -5,7 +5,6 @@
 
 /// What a check covers completely for one number of processes.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Scope {
     /// The number of processes.
     pub n: usize,
@@ -32,8 +31,7 @@ pub fn describe(scopes: &[Scope]) -> Option<String> {
     Some(format!("n = {} with {values}: exhaustive for {}", all_sizes(scopes), depths(scopes)))
 }
 
-/// `all rounds (n = 1..2), 5 phases (n = 3)`. **No stable API.**
-#[doc(hidden)]
+/// `all rounds (n = 1..2), 5 phases (n = 3)`.
 pub fn depths(scopes: &[Scope]) -> String {
     let groups: Vec<&[Scope]> = scopes
         .chunk_by(|a, b| (a.phases, a.all_parameters) == (b.phases, b.all_parameters))

@@ -1,15 +1,14 @@
 //! Which state functions are false in a reachable state: all of them in one exploration, without
 //! the runs that show it.
 //!
-//! Worked example: invariant inference asks of hundreds of candidates at once which ones two values
-//! and three processes already refute. A counterexample for each would cost more than the
-//! exploration, and inference does not use them.
+//! Worked example: the campaign asks which of its generated claims hold. A counterexample for each
+//! of the others would cost more than the exploration.
 
 use crate::explore::{Broken, Halt, Reach, explore};
 use crate::judge::Judge;
 use crate::options::{CheckError, Options};
 use crate::run::cases::{Case, Size, admissible, cases};
-use crate::run::{Monitor, facts, rules, too_large};
+use crate::run::{facts, rules, too_large};
 use crate::step::{Setting, Stepper};
 use heardof_core::machine::{Interpreted, Machine};
 use std::collections::BTreeSet;
@@ -30,20 +29,8 @@ pub struct Sifted {
 /// Where the algorithm is outside of what the checker covers, or too large for the limits of
 /// `options`.
 pub fn sift(machine: &dyn Machine, options: &Options) -> Result<Sifted, CheckError> {
-    sift_monitored(machine, options, Monitor::default())
-}
-
-/// As [`sift`], until the interrupt of `monitor` is raised.
-///
-/// # Errors
-/// Those of [`sift`]. An interrupt is reported as [`CheckError::TooLarge`].
-pub fn sift_monitored(
-    machine: &dyn Machine,
-    options: &Options,
-    monitor: Monitor<'_>,
-) -> Result<Sifted, CheckError> {
     if let Some(explored) = crate::coordinators::explored_machine(machine)? {
-        return sift_monitored(&explored, options, monitor);
+        return sift(&explored, options);
     }
     options.validate()?;
     let a = machine.algorithm();
@@ -75,7 +62,6 @@ pub fn sift_monitored(
         };
         let mut stepper = Stepper::new(set);
         let mut judge = Judge::new(&text);
-        stepper.signals = monitor.signals;
         let reach = Reach {
             rounds: phases * a.rounds.len(),
             depth: None,

@@ -10,7 +10,7 @@ use heardof_algorithms::{
     BenOr, FloodMin, LastVoting, OneThirdRule, TwoPhaseCommit, UniformVoting,
 };
 use heardof_check::mutants::generate;
-use heardof_check::{Options, Report, Values, check, induction};
+use heardof_check::{Options, Report, Values, ViolationKind, check, induction};
 use heardof_core::ir::sorts::infer;
 use heardof_core::ir::text::parse_functions;
 use heardof_core::ir::{Algorithm, Function, Speaks, SpecKind, SpecText};
@@ -70,7 +70,7 @@ fn names(report: &Report, kinds: &[&str]) -> BTreeSet<String> {
     report
         .violations
         .iter()
-        .filter(|v| kinds.contains(&v.kind))
+        .filter(|v| kinds.contains(&v.kind.word()))
         .map(|v| v.property.clone())
         .collect()
 }
@@ -261,7 +261,7 @@ fn compare(case: &Case, machine: &dyn Machine, n: usize, liveness: bool) -> Vec<
         }
         let found = (
             names(&report, &["property", "invariant"]),
-            report.violations.iter().any(|v| v.kind == "stuck"),
+            report.violations.iter().any(|v| v.kind == ViolationKind::Stuck),
         );
         // Beyond a stuck step the two need not look at the same states.
         if stuck != found.1 || (!stuck && violated != found.0) {
@@ -270,7 +270,8 @@ fn compare(case: &Case, machine: &dyn Machine, n: usize, liveness: bool) -> Vec<
                  {found:?}"
             ));
         }
-        let alive = report.violations.iter().all(|v| !["liveness", "vacuous"].contains(&v.kind));
+        let alive =
+            report.violations.iter().all(|v| !["liveness", "vacuous"].contains(&v.kind.word()));
         if liveness && !stuck && alive != failed.is_empty() {
             let found: Vec<_> = report.violations.iter().map(|v| &v.explanation).collect();
             differences.push(format!(

@@ -75,7 +75,12 @@ fn verdict(algorithm: &Algorithm) -> (bool, String) {
     let program = Program::new(algorithm).expect("its types fit");
     let [reduced, plain] = [true, false].map(|reduce| checked(&program, reduce));
     let kinds = |report: &Report| {
-        report.violations.iter().map(|violation| violation.kind).collect::<Vec<_>>().join(" ")
+        report
+            .violations
+            .iter()
+            .map(|violation| violation.kind.word())
+            .collect::<Vec<_>>()
+            .join(" ")
     };
     assert_eq!(kinds(&reduced), kinds(&plain));
     (reduced.notes.iter().any(|note| note.starts_with("symmetry reduction")), kinds(&reduced))

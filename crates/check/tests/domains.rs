@@ -149,7 +149,11 @@ fn symmetry_hides_no_panic() {
         let sketch = Sketch { input: "bool", fields, send: "broadcast(p.x)", update, ..SAFE };
         for reduce in [false, true] {
             let violations = sketch.assess(&Options { reduce, ..with(2) }).report.violations;
-            assert_eq!(Vec::from_iter(violations.iter().map(|v| v.kind)), ["stuck"], "{test}");
+            assert_eq!(
+                Vec::from_iter(violations.iter().map(|v| v.kind.word())),
+                ["stuck"],
+                "{test}"
+            );
         }
     }
 }

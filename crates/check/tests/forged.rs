@@ -149,7 +149,7 @@ fn extreme_numbers_are_forged_where_a_process_calculates() {
     ];
     for (message, update, holds) in cases {
         let report = Case { message, update, claim: "true", ..BASE }.check(2, 2);
-        assert_eq!(report.violations.iter().map(|violation| violation.kind).collect::<Vec<_>>(), ["stuck"][..usize::from(!holds)], "{update}");
+        assert_eq!(report.violations.iter().map(|violation| violation.kind.word()).collect::<Vec<_>>(), ["stuck"][..usize::from(!holds)], "{update}");
     }
     let report = Case { message: "u8", update: "p.seen = mailbox.max().map(|m| m + 1);", claim: "true", ..BASE }.check(2, 1);
     assert!(report.violations[0].explanation.ends_with("after it received the forged 255 from p0"), "{:?}", report.violations);

@@ -1,7 +1,7 @@
 //! What the checker refuses before it starts, and in which words: nothing is skipped silently.
 
 use heardof_algorithms::{LastVoting, OneThirdRule};
-use heardof_check::{CheckError, Options, check, check_until, induction};
+use heardof_check::{CheckError, Options, check, induction};
 use heardof_core::ir::text::parse_functions;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind, SpecText};
 use heardof_core::machine::Interpreted;
@@ -117,18 +117,6 @@ fn sizes_that_nobody_asked_for_and_that_take_long_are_left_out_and_named() {
         (vec![3], vec![])
     );
     assert_eq!(sizes(Options { limit_unasked: 0, ..Options::default() }).0, [1]);
-}
-
-#[test]
-fn who_waits_gets_what_was_asked_for_and_the_smallest_size() {
-    let machine = Interpreted::new(described::<OneThirdRule<u64>>());
-    let late = std::sync::atomic::AtomicBool::new(true);
-    let sizes = |n| {
-        let report = check_until(&machine, &Options { n, ..Options::default() }, &|_| {}, &late)
-            .expect("it is checked");
-        report.figures.iter().map(|f| f.n).collect::<Vec<_>>()
-    };
-    assert_eq!((sizes(None), sizes(Some(2..=3))), (vec![1], vec![2, 3]));
 }
 
 /// A size that is too large is an error if the user requested it.

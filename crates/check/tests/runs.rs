@@ -64,7 +64,7 @@ fn a_run_that_never_terminates_ends_with_a_whole_loop() {
     ];
     for (update, specs, stem, cycle) in table {
         let violation = violation(Sketch { update, specs, ..WITH_X }, 2);
-        let (run, start) = (&violation.run, violation.loop_start().expect("it has a loop"));
+        let (run, start) = (&violation.run, violation.loop_start.expect("it has a loop"));
         assert_eq!(run.states_before(start), run.states_before(run.rounds.len()), "{update}");
         let good: Vec<bool> = run.rounds.iter().map(|round| round.good).collect();
         assert_eq!(good.split_at(start), (stem, cycle), "{update}");
@@ -80,7 +80,7 @@ fn a_run_that_never_terminates_ends_with_a_whole_loop() {
         }));
     }
     assert_eq!(
-        violation(Sketch { update: "p.done = true;", specs: &[NEVER], ..BASE }, 1).loop_start(),
+        violation(Sketch { update: "p.done = true;", specs: &[NEVER], ..BASE }, 1).loop_start,
         None
     );
 }

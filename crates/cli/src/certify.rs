@@ -22,7 +22,7 @@ use heardof_certify::{Solver, SolverProgram, check_condition};
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::crosscheck::Report;
-use heardof_prove::lower::{self, Lowering};
+use heardof_prove::lower::{self, Lowering, Revision};
 use heardof_prove::prove::Settings;
 use heardof_prove::requirement::{Outcome, Requirement, Status};
 use heardof_prove::solver::{self, Choice};
@@ -228,8 +228,9 @@ impl<'e> Demanded<'e> {
         };
         let unmatched = Some(foreign(self)).filter(|count| *count > 0)?;
 
-        let earlier = [lower::lower_as_previous, lower::lower_as_earlier].map(|lower| {
-            let lowering = lower(&*entry.machine, Duration::from_secs(LIMIT));
+        let earlier = [Revision::Of016, Revision::Of013].map(|revision| {
+            let lowering =
+                lower::lower_machine(&*entry.machine, Duration::from_secs(LIMIT), revision);
             let files = file_names(&entry.name, &lowering.problem);
             let demanded = Demanded { entry, lowering, files, superseded: OnceLock::new() };
             (foreign(&demanded), demanded)
@@ -294,8 +295,8 @@ impl<'e> Demanded<'e> {
         let lacking =
             problem.conditions.iter().filter(|condition| !whole_or_steps(condition, &has_file));
         let missing = lacking
-            .map(|condition| &condition.name)
-            .chain(&problem.uncovered)
+            .map(|condition| condition.name.clone())
+            .chain(problem.uncovered.iter().map(ToString::to_string))
             .map(|what| format!("{name} {what}"))
             .collect();
         let outcome = |condition: &Condition| match whole_or_steps(condition, &is_proved) {

@@ -9,7 +9,7 @@ use crate::args;
 use crate::registry::Entry;
 use brief::{Brief, Shared};
 use heardof_check::scope::counted;
-use heardof_check::{Counterexample, Requirement, Violation};
+use heardof_check::{Counterexample, Requirement, Violation, ViolationKind};
 use heardof_core::history::{Span, Timeline};
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::{Choices, visible};
@@ -51,7 +51,8 @@ impl<'a> Printer<'a> {
     }
 
     pub fn violation_text(&self, v: &Violation, command: &str) -> String {
-        let mut text = format!("\n{} `{}`: {}\n", v.kind.to_uppercase(), v.property, v.explanation);
+        let mut text =
+            format!("\n{} `{}`: {}\n", v.kind.word().to_uppercase(), v.property, v.explanation);
         text += &self.run(&v.property, &v.run, Some(v));
         if let Some(timeline) = timeline(self.entry, v) {
             text += "  the operations of the clients:\n";
@@ -65,7 +66,7 @@ impl<'a> Printer<'a> {
     fn crash_note(&self, v: &Violation) -> Option<String> {
         let typed = self.entry.program();
         let claim = typed.specs.iter().find(|spec| spec.name == v.property)?;
-        if !matches!(v.kind, "property" | "liveness")
+        if !matches!(v.kind, ViolationKind::Property | ViolationKind::Liveness)
             || !typed.models_crashes()
             || typed.halted.is_some()
             || !v.run.byzantine.is_empty()
@@ -143,7 +144,7 @@ impl<'a> Printer<'a> {
             text += &match &outline {
                 None => full::text(a, run),
                 Some(Ok(outline)) => {
-                    let loop_start = violation.and_then(Violation::loop_start);
+                    let loop_start = violation.and_then(|violation| violation.loop_start);
                     let brief = Brief {
                         a,
                         typed: &self.entry.program(),
@@ -265,12 +266,12 @@ pub fn run_json(run: &Counterexample) -> Value {
 }
 
 pub fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
-    let mut out = json!({ "algorithm": entry.name, "property": v.property, "kind": v.kind, "explanation": v.explanation });
+    let mut out = json!({ "algorithm": entry.name, "property": v.property, "kind": v.kind.word(), "explanation": v.explanation });
     if let (Value::Object(out), Value::Object(run)) = (&mut out, run_json(&v.run)) {
         out.extend(run);
     }
     out["why"] = json!(Reason::of_violation(&*entry.machine, v).map(|reason| reason.json()));
-    out["loop_start"] = json!(v.loop_start());
+    out["loop_start"] = json!(v.loop_start);
     if let Some(Timeline(spans)) = timeline(entry, v) {
         out["operations"] = spans.into_iter().map(span_json).collect();
     }

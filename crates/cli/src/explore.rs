@@ -7,7 +7,7 @@ mod server;
 use crate::args::{self, Exports};
 use crate::registry::{Entry, Registry};
 use crate::{Failure, Verdict, scenario, source};
-use heardof_check::Violation;
+use heardof_check::{Violation, ViolationKind};
 use heardof_explorer::explore::{Bounds, Session};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::{Subject, import, itf, recordings, text};
@@ -69,7 +69,7 @@ pub(crate) fn save(
     let subject = subject(entry, entry.argument());
     let run = import::counterexample(model, &subject, &found.run, None);
     let mut run = run.map_err(|why| Failure::usage(format!("--save: {why}")))?;
-    if found.kind == "liveness" {
+    if found.kind == ViolationKind::Liveness {
         run.expect_liveness(model, found);
     }
     write(path, text::print(&run.as_test(model), model.algorithm()))

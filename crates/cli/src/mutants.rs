@@ -13,7 +13,7 @@ use crate::show::{json, now, spinner};
 use crate::{Failure, Verdict};
 use bounds::Bounds;
 use heardof_check::mutants::{
-    Matrix, MatrixOptions, Mutant, Reasons, default_every_n, default_sizes, generate, judge_with,
+    Matrix, MatrixOptions, Mutant, Reasons, default_every_n, default_sizes, generate, judge_goals,
     run_matrix,
 };
 use heardof_core::ir::Algorithm;
@@ -153,7 +153,7 @@ fn check(entry: &Entry, args: &args::Mutants, bounds: &Bounds<'_>) -> Matrix {
         threads: threads(args.threads),
         progress: Some(&progress),
     };
-    let matrix = run_matrix(a, &options, &|mutant, n| judge_with(mutant, &bounds.options(n)));
+    let matrix = run_matrix(a, &options, &|mutant, n| judge_goals(mutant, &bounds.options(n)));
     bar.finish_and_clear();
     matrix
 }

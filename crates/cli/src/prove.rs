@@ -404,8 +404,7 @@ fn prove_these(
             let Checked { rustc, entry, .. } = algorithms[k];
             scope.spawn(move || rustc.compile_ahead(entry));
         }
-        progress
-            .during(|| prove::prove_each_with(&remaining, settings, shortcuts, &done, &mut ended))
+        progress.during(|| prove::prove_each(&remaining, settings, shortcuts, &done, &mut ended))
     });
     proved.map_err(|e| Failure::usage(e.to_string()))?;
     reported

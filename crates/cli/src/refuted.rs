@@ -17,7 +17,7 @@ use heardof_check::limits::Cause;
 use heardof_check::run::search::Origin;
 use heardof_check::scope::{Scope, describe};
 use heardof_check::{
-    Interrupt, Monitor, Options, Search, Violation, assess, least_room_monitored, search,
+    Interrupt, Monitor, Options, Search, Violation, ViolationKind, assess, least_room, search,
 };
 use heardof_core::Sort;
 use heardof_core::ir::calls::UNAFFECTED;
@@ -137,9 +137,9 @@ fn one(
 ) -> Refuted {
     let algorithm = entry.machine.algorithm();
     let about = about(&condition.name);
-    let explanation = refutation::explain_within(problem, algorithm, condition, model, timeout);
+    let explanation = refutation::explain(problem, algorithm, condition, model, timeout);
     let runs = runs.filter(|_| condition.kind != ConditionKind::Initial).cloned();
-    let replay = refutation::replay_within(problem, &*entry.machine, condition, model, timeout);
+    let replay = refutation::replay(problem, &*entry.machine, condition, model, timeout);
     let is_initial = replay == Replay::Same
         && matches!(condition.kind, ConditionKind::Inductive | ConditionKind::Property)
         && refutation::starts_initially(problem, &*entry.machine, condition, model);
@@ -246,7 +246,8 @@ fn runs(
         runs.scope.extend(scope);
         let generated: u64 = report.figures.iter().map(|f| f.generated).sum();
         // The adversary's choices make each further process much more expensive.
-        let is_known_wrong = has_collections && runs.find(|kind, _| kind == "property").is_some()
+        let is_known_wrong = has_collections
+            && runs.find(|kind, _| kind == ViolationKind::Property).is_some()
             || machine.algorithm().adversary().is_some() && runs.real().next().is_some();
         if is_known_wrong || generated > if n < largest { ENOUGH.0 } else { ENOUGH.1 } {
             break;
@@ -254,7 +255,7 @@ fn runs(
     }
     if runs.violated.is_empty()
         && runs.upto < largest
-        && let Some((_, found)) = least_room_monitored(machine, runs.upto, monitor)
+        && let Some((_, found)) = least_room(machine, runs.upto, monitor)
     {
         runs.add(found, DEFAULT_PHASES);
     }
@@ -295,7 +296,7 @@ impl Runs {
         }
     }
     /// The first of these that is violated: its name, and the command that shows the run.
-    fn find(&self, wanted: impl Fn(&str, &str) -> bool) -> Option<(&str, &str)> {
+    fn find(&self, wanted: impl Fn(ViolationKind, &str) -> bool) -> Option<(&str, &str)> {
         self.violated
             .iter()
             .find(|(violation, _)| wanted(violation.kind, &violation.property))
@@ -303,24 +304,27 @@ impl Runs {
     }
     /// The violations, without the assumptions that nothing satisfies.
     fn real(&self) -> impl Iterator<Item = &(Violation, String)> {
-        self.violated.iter().filter(|(violation, _)| violation.kind != "vacuous")
+        self.violated.iter().filter(|(violation, _)| violation.kind != ViolationKind::Vacuous)
     }
     /// Whether a run violates the claim of `condition`. `undefined` are the conditions of all
     /// operations that may fail.
     fn violate(&self, condition: &Condition, undefined: &[&Condition]) -> bool {
         let about = about(&condition.name);
         let shows = |violation: &Violation| match (condition.kind, violation.kind) {
-            (ConditionKind::Defined, "stuck") => match violation.explanation.split_once("(line ") {
-                Some((_, place)) => {
-                    let line = condition.topic().and_then(Topic::operation).map(|(_, line)| line);
-                    place.split(',').next().and_then(|it| it.parse().ok()) == line
+            (ConditionKind::Defined, ViolationKind::Stuck) => {
+                match violation.explanation.split_once("(line ") {
+                    Some((_, place)) => {
+                        let line =
+                            condition.topic().and_then(Topic::operation).map(|(_, line)| line);
+                        place.split(',').next().and_then(|it| it.parse().ok()) == line
+                    }
+                    // An overflow has no line.
+                    None => undefined.len() == 1,
                 }
-                // An overflow has no line.
-                None => undefined.len() == 1,
-            },
-            (_, "stuck") => false,
-            (ConditionKind::Liveness, "liveness") if about == "ready" => {
-                violation.explanation.contains("`ready` blocks")
+            }
+            (_, ViolationKind::Stuck) => false,
+            (ConditionKind::Liveness, ViolationKind::Liveness) if about == "ready" => {
+                violation.blocked.is_some()
             }
             _ => violation.property == about,
         };
@@ -330,7 +334,7 @@ impl Runs {
         let obstacle = self.obstacle.as_ref().map_or(String::new(), |why| format!(" ({why})"));
         // A smaller system may fail in a longer run.
         let one = |(Violation { kind, property, run, .. }, _): &(Violation, String)| match *kind {
-            "stuck" => format!("an operation with n = {}", run.n),
+            ViolationKind::Stuck => format!("an operation with n = {}", run.n),
             _ => format!("the {kind} `{property}` with n = {}", run.n),
         };
         let violated: Vec<String> = self.real().map(one).collect();
@@ -369,7 +373,8 @@ fn advice(
     is_initial: bool,
 ) -> String {
     let command = |check: &str| format!("`{check}` shows the run");
-    let found = |wanted: &dyn Fn(&str, &str) -> bool| runs.and_then(|runs| runs.find(wanted));
+    let found =
+        |wanted: &dyn Fn(ViolationKind, &str) -> bool| runs.and_then(|runs| runs.find(wanted));
     if condition.kind == ConditionKind::Initial {
         return format!(
             "`{about}` does not hold at the start: weaken it so that initial states satisfy it, \
@@ -391,10 +396,10 @@ fn advice(
             ),
         };
     }
-    let itself = found(&|kind, name| kind == "property" && name == about);
-    if let Some((name, check)) =
-        itself.or_else(|| found(&|kind, _| kind == "property" || kind == "stuck"))
-    {
+    let itself = found(&|kind, name| kind == ViolationKind::Property && name == about);
+    if let Some((name, check)) = itself.or_else(|| {
+        found(&|kind, _| kind == ViolationKind::Property || kind == ViolationKind::Stuck)
+    }) {
         let what = if name == "stuck" {
             "gets stuck".into()
         } else {
@@ -405,7 +410,8 @@ fn advice(
             command(check)
         );
     }
-    if let Some((_, check)) = found(&|kind, name| kind == "invariant" && name == about) {
+    if let Some((_, check)) = found(&|kind, name| kind == ViolationKind::Invariant && name == about)
+    {
         return format!(
             "`{about}` is not true of the algorithm: weaken it to what all runs satisfy, or \
              repair the algorithm; {}",
@@ -413,7 +419,8 @@ fn advice(
         );
     }
     if condition.kind == ConditionKind::Liveness
-        && let Some((name, check)) = found(&|kind, _| kind == "liveness" || kind == "vacuous")
+        && let Some((name, check)) =
+            found(&|kind, _| kind == ViolationKind::Liveness || kind == ViolationKind::Vacuous)
     {
         return format!(
             "good phases do not lead to `{name}` in all runs: change the stage, the predicate or \
@@ -452,9 +459,7 @@ fn advice(
 /// A round that the prover cannot translate.
 fn untranslated_round<'a>(entry: &'a Entry, problem: &Problem) -> Option<&'a str> {
     let mut rounds = entry.machine.algorithm().rounds.iter().map(|round| round.name.as_str());
-    rounds.find(|round| {
-        problem.uncovered.iter().any(|gap| gap.starts_with(&format!("defined/{round}: ")))
-    })
+    rounds.find(|round| problem.uncovered.iter().any(|gap| gap.name == format!("defined/{round}")))
 }
 
 /// An `#[initial]` function that restricts one of these fields.
@@ -606,8 +611,11 @@ impl Refuted {
         } else if !self.has_run && !is_of_component(&self.name) {
             lines.push("  no run is known to reach this state, so the claim may be true".into());
         }
-        let (plain, tables): (Vec<_>, Vec<_>) =
-            self.explanation.constants.iter().partition(|(_, value)| !value.contains("else "));
+        let (plain, tables): (Vec<_>, Vec<_>) = self
+            .explanation
+            .constants
+            .iter()
+            .partition(|(name, _)| !self.explanation.tabulated.contains(name));
         lines.push(format!(
             "  {}",
             plain
@@ -660,7 +668,7 @@ impl Refuted {
             Replay::Not(why) => json!({ "same": null, "why": why }),
         };
         let runs = self.runs.as_ref().map(|runs| {
-            let violated: Vec<Value> = runs.violated.iter().map(|(v, _)| json!({ "kind": v.kind, "name": v.property, "n": v.run.n })).collect();
+            let violated: Vec<Value> = runs.violated.iter().map(|(v, _)| json!({ "kind": v.kind.word(), "name": v.property, "n": v.run.n })).collect();
             json!({ "n": runs.upto, "bounds": crate::check::bounds::to_json(&runs.scope), "violated": violated, "obstacle": runs.obstacle })
         });
         json!({

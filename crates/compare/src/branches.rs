@@ -11,7 +11,6 @@ use std::fmt;
 
 /// A piece of conditional code.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Branch {
     /// The function that contains it.
     pub function: String,
@@ -23,7 +22,6 @@ pub struct Branch {
 
 /// The kinds of conditional code.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[non_exhaustive]
 pub enum Way {
     /// The body of a function.
     Function,

@@ -30,14 +30,6 @@ enum Kind {
     Restart,
 }
 
-/// A call of one function in a scene.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Invocation {
-    Call(Call),
-    /// `restart` of an actor.
-    Restart(usize),
-}
-
 impl<'a> Function<'a> {
     /// Those that the reader has not found are included: rustc may have found them.
     pub(crate) fn all(typed: &'a Typed) -> Vec<Function<'a>> {
@@ -78,30 +70,19 @@ impl<'a> Function<'a> {
         n <= self.max_processes
     }
 
-    pub(crate) fn calls(&self, scene: &Scene) -> Vec<Invocation> {
+    pub(crate) fn calls(&self, scene: &Scene) -> Vec<Call> {
         let actors = 0..scene.actors.len();
         match self.kind {
             _ if !self.is_affordable(scene.n()) => vec![],
-            Kind::System(call) => vec![Invocation::Call(call)],
+            Kind::System(call) => vec![call],
             Kind::Round(position, _) if position != scene.position => vec![],
-            Kind::Process(call) | Kind::Round(_, call) => {
-                actors.map(call).map(Invocation::Call).collect()
-            }
-            Kind::Restart => actors.map(Invocation::Restart).collect(),
+            Kind::Process(call) | Kind::Round(_, call) => actors.map(call).collect(),
+            Kind::Restart => actors.map(Call::Restart).collect(),
         }
     }
 }
 
-pub(crate) fn answer(machine: &dyn Machine, scene: &Scene, invocation: Invocation) -> Answer {
-    match invocation {
-        Invocation::Call(call) => answer_call(machine, scene, call),
-        Invocation::Restart(k) => Answer::restart(&scene.moment(k), &|choices, at| {
-            machine.restart(scene.state(k), choices, at)
-        }),
-    }
-}
-
-fn answer_call(machine: &dyn Machine, scene: &Scene, call: Call) -> Answer {
+pub(crate) fn answer(machine: &dyn Machine, scene: &Scene, call: Call) -> Answer {
     let Scene { position, phase, actors, .. } = scene;
     match call {
         Call::Faults => Answer::plain(machine.faults(scene.parameters())),
@@ -125,11 +106,14 @@ fn answer_call(machine: &dyn Machine, scene: &Scene, call: Call) -> Answer {
         Call::Spec(k) => {
             Answer::plain(machine.holds(k, scene.subject(machine.algorithm().specs[k].speaks)))
         }
+        Call::Restart(k) => Answer::restart(&scene.moment(k), &|choices, at| {
+            machine.restart(scene.state(k), choices, at)
+        }),
     }
 }
 
 /// The arguments of a call, as the lines of a report.
-pub(crate) fn arguments(algorithm: &Algorithm, scene: &Scene, call: Invocation) -> Vec<String> {
+pub(crate) fn arguments(algorithm: &Algorithm, scene: &Scene, call: Call) -> Vec<String> {
     let context = |k: usize| {
         let at = scene.moment(k);
         let request = at.request.map_or(String::new(), |request| format!(", request {request}"));
@@ -145,16 +129,16 @@ pub(crate) fn arguments(algorithm: &Algorithm, scene: &Scene, call: Invocation) 
     let SystemData { round, parameters, .. } = &scene.systems[0];
     let mut lines = vec![format!("n = {}, round {round}, parameters {parameters}", scene.n())];
     lines.extend(match call {
-        Invocation::Call(Call::Faults | Call::Coordinator) => vec![],
-        Invocation::Call(Call::Init(k)) => {
+        Call::Faults | Call::Coordinator => vec![],
+        Call::Init(k) => {
             vec![context(k), format!("input: {}", scene.actors[k].input)]
         }
-        Invocation::Call(Call::Halted(k)) => vec![state(k)],
-        Invocation::Call(Call::Send(k)) | Invocation::Restart(k) => vec![context(k), state(k)],
-        Invocation::Call(Call::Ready(k) | Call::Update(k)) => {
+        Call::Halted(k) => vec![state(k)],
+        Call::Send(k) | Call::Restart(k) => vec![context(k), state(k)],
+        Call::Ready(k) | Call::Update(k) => {
             vec![context(k), state(k), mailbox(k)]
         }
-        Invocation::Call(Call::Spec(k)) => match scene.subject(algorithm.specs[k].speaks) {
+        Call::Spec(k) => match scene.subject(algorithm.specs[k].speaks) {
             Subject::State(now) => vec![states(now)],
             Subject::Step(old, new) => vec![states(old), format!("next {}", states(new))],
             Subject::Heard(sets) => vec![heard(sets)],

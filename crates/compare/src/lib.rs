@@ -1,4 +1,5 @@
-//! Compares the evaluator with the compiled functions of an algorithm. Internal: no stable API.
+//! Compares the evaluator with the compiled functions of an algorithm. This crate is internal, and
+//! has no stable API.
 //!
 //! Evaluator and prover share the typed program, so the cross-check cannot notice that the reader
 //! has given Rust another meaning. [`compare`] calls every function on both sides with the same

@@ -6,7 +6,6 @@ use std::{fmt, io};
 
 /// A comparison without a difference.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Report {
     /// The functions that were compared. Helpers count as parts of their callers.
     pub functions: usize,
@@ -39,7 +38,6 @@ pub enum Obstacle {
 
 /// A difference between the compiled code and the evaluator.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Mismatch {
     /// What differs: a function, or the declarations.
     pub subject: String,

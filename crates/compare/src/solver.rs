@@ -11,7 +11,7 @@ use heardof_prove::clock::Stopwatch;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::effort::SLACK;
 use heardof_prove::finite::{self, Sizes};
-use heardof_prove::lower::lower_machine;
+use heardof_prove::lower::{Revision, lower_machine};
 use heardof_prove::name::Topic;
 use heardof_prove::origin::Origin;
 use heardof_prove::refutation::{Witness, witness};
@@ -73,7 +73,7 @@ impl<'a> Search<'a> {
         let clock = Stopwatch::start();
         let line = |branch| wanted.binary_search(&branch).ok().map(|_| FIRST_LINE + branch as u32);
         let program = Program::marking(Arc::new(branches.with_panics(&line)), &Marks::new());
-        let problem = lower_machine(&program, budget).problem;
+        let problem = lower_machine(&program, budget, Revision::Current).problem;
         Search { problem, choice, solver: None, budget, clock, time_limit: budget * SLACK }
     }
 

@@ -4,7 +4,7 @@
 //! on, so the compiled code runs only what the reader has accepted.
 
 use crate::branches::Branches;
-use crate::functions::{Function, Invocation, answer, arguments};
+use crate::functions::{Function, answer, arguments};
 use crate::report::{Error, Mismatch, Obstacle, Report};
 use crate::scenes::Numbers;
 use heardof_core::machine::Stuck;
@@ -153,7 +153,7 @@ impl<'a, 'c> Twins<'a, 'c> {
         for function in only.map_or(0..self.functions.len(), |only| only..only + 1) {
             for call in self.functions[function].calls(scene) {
                 if self.tallies[function].excesses < max_excesses
-                    && (has_faults || call == Invocation::Call(Call::Faults))
+                    && (has_faults || call == Call::Faults)
                 {
                     self.call(function, scene, call)?;
                 }
@@ -162,7 +162,7 @@ impl<'a, 'c> Twins<'a, 'c> {
         Ok(())
     }
 
-    fn call(&mut self, function: usize, scene: &Scene, call: Invocation) -> Result<(), Error> {
+    fn call(&mut self, function: usize, scene: &Scene, call: Call) -> Result<(), Error> {
         let evaluated = answer(&self.evaluator, scene, call);
         let tally = &mut self.tallies[function];
         for outcome in evaluated.ties.iter().chain([&evaluated.outcome]) {
@@ -180,13 +180,7 @@ impl<'a, 'c> Twins<'a, 'c> {
         let subject = format!("`{}`", self.functions[function].name);
         let compiled = match &mut self.compiled {
             Counterpart::Linked(machine) => answer(*machine, scene, call),
-            Counterpart::Remote(client) => {
-                let answer = match call {
-                    Invocation::Call(call) => client.call(call),
-                    Invocation::Restart(k) => client.restart(k),
-                };
-                answer.map_err(no_answer(&subject))?
-            }
+            Counterpart::Remote(client) => client.call(call).map_err(no_answer(&subject))?,
         };
         if let Some([compiled, evaluated]) = difference([&compiled, &evaluated], self.panics) {
             let arguments = arguments(self.evaluator.algorithm(), scene, call);
@@ -202,22 +196,16 @@ impl<'a, 'c> Twins<'a, 'c> {
         Ok(())
     }
 
-    fn count_branches(
-        &mut self,
-        function: usize,
-        scene: &Scene,
-        call: Invocation,
-        evaluated: &Answer,
-    ) {
+    fn count_branches(&mut self, function: usize, scene: &Scene, call: Call, evaluated: &Answer) {
         match call {
             // The other ways to break ties were not compared, or one of them panics.
-            Invocation::Call(Call::Update(k))
+            Call::Update(k)
                 if evaluated.ties.len() < 2 || evaluated.ties.iter().any(Result::is_err) =>
             {
                 let mailbox = &scene.actors[k].mailbox;
                 _ = self.marking.update(scene.position, scene.state(k), mailbox, &scene.moment(k));
             }
-            Invocation::Restart(k)
+            Call::Restart(k)
                 if evaluated.ties.len() < 2 || evaluated.ties.iter().any(Result::is_err) =>
             {
                 _ = self.marking.restart(scene.state(k), None, &scene.moment(k));

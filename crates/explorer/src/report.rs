@@ -14,7 +14,7 @@ use crate::Verdict;
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
 use heardof_check::scope::{Scope, counted};
-use heardof_check::{Progress, Violation};
+use heardof_check::{Progress, Violation, ViolationKind};
 
 pub fn progress_text(name: &str, Progress { n, done, total }: Progress) -> String {
     format!("{name}: n = {n}, {done} of {total} initial configurations")
@@ -40,13 +40,14 @@ pub fn walking_text(name: &str, n: usize, phases: usize) -> String {
 
 /// The violation that the explorer opens: of a property if there is one, and of liveness last.
 pub fn first_to_open<'a>(all: impl Iterator<Item = &'a Violation>) -> Option<&'a Violation> {
-    all.filter(|found| has_run(found))
-        .min_by_key(|found| (found.kind != "property", found.kind == "liveness"))
+    all.filter(|found| has_run(found)).min_by_key(|found| {
+        (found.kind != ViolationKind::Property, found.kind == ViolationKind::Liveness)
+    })
 }
 
 /// Whether a run shows the violation. Vacuous assumptions admit none.
 pub fn has_run(violation: &Violation) -> bool {
-    violation.kind != "vacuous"
+    violation.kind != ViolationKind::Vacuous
 }
 
 /// The remark on a counterexample that the explorer does not mark, such as one to liveness.

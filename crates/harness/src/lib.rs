@@ -1,4 +1,5 @@
-//! Serves calls of a compiled algorithm to another process. Internal: no stable API.
+//! Serves calls of a compiled algorithm to another process. This crate is internal, and has no
+//! stable API.
 //!
 //! `prove` links this crate with the user's file, so it depends on the model alone. For example,
 //! the command sends a [`Scene`] and a [`Call`] of `update`, and [`serve`] returns the new state as

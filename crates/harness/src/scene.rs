@@ -56,6 +56,8 @@ pub enum Call {
     Update(usize),
     /// The function of the specification with this index.
     Spec(usize),
+    /// `restart` of an actor.
+    Restart(usize),
 }
 
 impl Scene {

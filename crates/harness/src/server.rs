@@ -1,7 +1,7 @@
 //! The main loop of a compiled algorithm: for example, `serve::<Raft>()` answers the calls on
 //! standard input.
 
-use crate::wire::{self, Decoder, Decoders, Invocation, Request};
+use crate::wire::{self, Decoder, Decoders, Request};
 use crate::{Answer, Call, Outline, Scene};
 use heardof_model::mailbox::Tape;
 use heardof_model::spec::{Spec, Specified};
@@ -22,12 +22,7 @@ pub fn serve<P: Specified>() {
         input: decode::<P::Input>,
         message: |position| P::Rounds::visit(position, &mut Default::default(), MessageDecoder),
     };
-    let answer = |scene: &Scene, invocation| match invocation {
-        Invocation::Call(call) => answer(&specs, scene, call),
-        Invocation::Restart(k) => Answer::restart(&scene.moment(k), &|choices, at| {
-            restart::<P>(scene.state(k), choices, at)
-        }),
-    };
+    let answer = |scene: &Scene, call| answer(&specs, scene, call);
     if let Err(error) = run(&Outline::compiled(&specs), &decoders, &answer) {
         eprintln!("{error}");
     }
@@ -37,7 +32,7 @@ pub fn serve<P: Specified>() {
 fn run(
     outline: &Outline,
     decoders: &Decoders,
-    answer: &dyn Fn(&Scene, Invocation) -> Answer,
+    answer: &dyn Fn(&Scene, Call) -> Answer,
 ) -> io::Result<()> {
     // The panics of an algorithm are answers.
     std::panic::set_hook(Box::new(|_| {}));
@@ -54,9 +49,9 @@ fn run(
     for frame in frames {
         match decoders.request(&mut frame.as_slice()).map_err(io::Error::other)? {
             Request::Enter(scene) => current = Some(scene),
-            Request::Invoke(invocation) => {
+            Request::Invoke(call) => {
                 let scene = current.as_ref().ok_or(io::ErrorKind::InvalidData)?;
-                wire::write_answer(&mut io::stdout(), &answer(scene, invocation))?;
+                wire::write_answer(&mut io::stdout(), &answer(scene, call))?;
             }
         }
     }
@@ -89,6 +84,9 @@ fn answer<P: Process>(specs: &[Spec<P>], scene: &Scene, call: Call) -> Answer {
         Call::Spec(k) => {
             Answer::plain(native::holds(&specs[k], scene.subject(specs[k].run.speaks())))
         }
+        Call::Restart(k) => Answer::restart(&scene.moment(k), &|choices, at| {
+            restart::<P>(scene.state(k), choices, at)
+        }),
     }
 }
 

@@ -14,9 +14,6 @@ use std::io::{self, Read, Write};
 /// The tag of a scene. Those of calls follow it.
 const SCENE: u8 = 0;
 
-/// The tag of a call of `restart`.
-const RESTART: u8 = 9;
-
 /// The command's end of the connection.
 pub struct Client {
     /// The standard input of the compiled algorithm.
@@ -49,16 +46,8 @@ impl Client {
             Call::Ready(k) => (6, k),
             Call::Update(k) => (7, k),
             Call::Spec(k) => (8, k),
+            Call::Restart(k) => (9, k),
         };
-        self.exchange(request)
-    }
-
-    /// Calls `restart` of the actor with this index, and waits for its answer.
-    pub fn restart(&mut self, actor: usize) -> io::Result<Answer> {
-        self.exchange((RESTART, actor))
-    }
-
-    fn exchange(&mut self, request: (u8, usize)) -> io::Result<Answer> {
         write_frame(&mut self.requests, &encoded(&request))?;
 
         let (outcome, ties): (Tagged, Vec<Tagged>) =
@@ -69,15 +58,7 @@ impl Client {
 
 pub(crate) enum Request {
     Enter(Box<Scene>),
-    Invoke(Invocation),
-}
-
-/// What the compiled algorithm answers. [`Call`] is exhaustive in a release, so it cannot grow.
-#[derive(Clone, Copy)]
-pub(crate) enum Invocation {
-    Call(Call),
-    /// `restart` of an actor.
-    Restart(usize),
+    Invoke(Call),
 }
 
 pub(crate) type Decoder = fn(&mut &[u8]) -> Result<Datum, DecodeError>;
@@ -109,10 +90,10 @@ impl Decoders {
             6 => Call::Ready(k),
             7 => Call::Update(k),
             8 => Call::Spec(k),
-            RESTART => return Ok(Request::Invoke(Invocation::Restart(k))),
+            9 => Call::Restart(k),
             found => return Err(DecodeError::BadTag { of: "Call", found }),
         };
-        Ok(Request::Invoke(Invocation::Call(call)))
+        Ok(Request::Invoke(call))
     }
 
     fn scene(&self, input: &mut &[u8]) -> Result<Scene, DecodeError> {

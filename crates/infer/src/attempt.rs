@@ -11,7 +11,7 @@ use crate::source::{extended, joined};
 use heardof_core::ir::Algorithm;
 use heardof_lean::{SortedMap, SortedSet};
 use heardof_prove::condition::{Condition, Hypothesis, Problem};
-use heardof_prove::lower::lower_within;
+use heardof_prove::lower::lower;
 use heardof_prove::origin::Origin;
 use heardof_prove::prove::{self, Method, Verdict};
 use heardof_prove::requirement::{Outcome, Status};
@@ -64,7 +64,7 @@ fn within_budget(
     let skipped = problem.conditions[proofs.len()..].iter().map(|condition| prove::Proof {
         name: condition.name.clone(),
         kind: condition.kind,
-        verdict: Verdict::Unknown("the budget is spent".into()),
+        verdict: Verdict::Unknown(prove::Unknown::Stopped("the budget is spent".into())),
         way: None,
         time: Duration::ZERO,
     });
@@ -122,7 +122,7 @@ impl<'a> Prover<'a> {
         let Ok(algorithm) = extended(self.algorithm, &joined(functions.iter().copied())) else {
             return Ok(functions.iter().copied().map(lacking).collect());
         };
-        let lowering = lower_within(&algorithm, self.settings.budget);
+        let lowering = lower(&algorithm, self.settings.budget);
         let inferred =
             |name: &str| functions.iter().copied().find(|function| function.name == name);
         let mut owners = SortedMap::new();

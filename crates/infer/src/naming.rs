@@ -23,7 +23,6 @@ const PROCESSES: [Term; 3] = [I, J, M];
 
 /// An inferred invariant, lemma or progress predicate.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Function {
     /// Its name.
     pub name: String,

@@ -216,7 +216,6 @@ fn combined(mut earlier: Found, mut later: Found) -> Found {
     }
 
     earlier.left.drawn += later.left.drawn;
-    earlier.left.reachable += later.left.reachable;
     earlier.left.states += later.left.states;
     earlier.left.inductive = earlier.functions.len();
     Found { algorithm: later.algorithm, end: later.end, runs: later.runs, ..earlier }

@@ -163,12 +163,12 @@ fn finish(
     }
 
     let search = &refiner.conjecturer.search;
-    let (drawn, largest) =
-        (search.clauses().len(), search.sizes().map(|size| size.n).max().unwrap_or(0));
-    let (states, explored, searched) =
-        (search.sampled_rows() as u64, largest as usize, largest as u32);
-    let left =
-        Left { drawn, states, explored, reachable: drawn, inductive: functions.len(), searched };
+    let left = Left {
+        drawn: search.clauses().len(),
+        states: search.sampled_rows() as u64,
+        inductive: functions.len(),
+        searched: search.sizes().map(|size| size.n as u32).max().unwrap_or(0),
+    };
     let ways = refiner.prover.ways;
     Ok((Found { functions, algorithm, ways, end, conjectured, left, runs: vec![] }, spare))
 }

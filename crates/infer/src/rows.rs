@@ -315,6 +315,8 @@ impl Search<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rand_xoshiro::SplitMix64;
+    use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 
     const ATOMS: usize = 7;
 
@@ -324,13 +326,8 @@ mod tests {
 
     #[test]
     fn the_clause_is_as_cheap_as_the_best_of_all_clauses() {
-        let mut state = 1u64;
-        let mut next = |bound: u64| {
-            state = state
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(1_442_695_040_888_963_407);
-            (state >> 33) % bound
-        };
+        let mut random = SplitMix64::seed_from_u64(1);
+        let mut next = |bound: u64| random.next_u64() % bound;
         let mut outcomes = [0; 2];
         for _ in 0..400 {
             let costs = (0..ATOMS)

@@ -4,7 +4,7 @@
 
 mod fields;
 
-pub use fields::{SentField, sent_fields, with_fields};
+pub use fields::{SentField, sent_fields};
 
 use crate::histories::History;
 use crate::{Function, rust};
@@ -15,7 +15,6 @@ use syn::spanned::Spanned;
 
 /// Why functions cannot be added.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum SourceError {
     /// The source does not parse, is outside the subset, or is ill typed.
     #[error("{0}")]
@@ -29,9 +28,6 @@ pub enum SourceError {
     /// No `impl` names its type at this place.
     #[error("no `#[spec]` block begins at {0}")]
     NoBlock(Pos),
-    /// The file lacks the state or the round of this `#[sent]` field.
-    #[error("the state and its round must be in this file, or the state needs the field `{0}`")]
-    NoField(String),
 }
 
 /// The sources of functions, one after the other.

@@ -36,7 +36,7 @@ pub(crate) fn properties(algorithm: &Algorithm, texts: &[&str]) -> Vec<Property>
         Finder { wanted: algorithm.specs.iter().filter(is_wanted).collect(), found: vec![] };
 
     for text in texts {
-        if let Ok(file) = syn::parse_file(text.strip_prefix('\u{feff}').unwrap_or(text)) {
+        if let Ok(file) = syn::parse_file(text) {
             finder.visit_file(&file);
         }
     }

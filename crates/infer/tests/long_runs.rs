@@ -54,7 +54,7 @@ fn a_long_run_names_the_violated_property() {
         budget: Duration::from_secs(120),
     };
 
-    match find(&algorithm, &settings, &|_| {}, &|| false) {
+    match find(&algorithm, &[], &settings, &|_| {}, &|| false) {
         Ok(found) => assert_eq!(found.end, End::Violated(vec!["stays_low".into()])),
         Err(error) => not_tested(error),
     }

@@ -1,14 +1,12 @@
-//! What is printed is Rust: pasted into a `#[spec]` block it compiles, and is read back as the
-//! candidate it was printed from.
+//! What is inferred is Rust: pasted into a `#[spec]` block it compiles, and is the function that the
+//! prover has read from its source.
 
 use heardof::prelude::*;
 use heardof_core::describe::describe;
-use heardof_core::ir::{Algorithm, Expr, Pos};
-use heardof_infer::candidate::{Candidate, bare, candidates};
-use heardof_infer::surface::line;
-use heardof_infer::vocabulary::Vocabulary;
+use heardof_core::ir::{Pos, SpecText, text};
+use heardof_infer::source::extended;
 
-/// A process with a word for every template.
+/// A process with fields of the usual types.
 #[derive(State)]
 pub struct Probe<V> {
     /// A value.
@@ -77,38 +75,27 @@ impl<V: Value + Ord> Probe<V> {
     #[invariant] pub fn decision_locks_majority_since(s: &System<Self>) -> bool { s.forall(|i| s[i].decision.is_none()) || s.exists_value(|v: &V| s.exists_phase(|t| 2 * s.count(|i| s[i].ts >= Some(t)) > s.n() && s.forall(|i| implies(s[i].ts >= Some(t), s[i].x == *v) && implies(s[i].decision.is_some(), s[i].decision.is(v))))) }
 }
 
-fn of(a: &Algorithm) -> Vec<Candidate> {
-    let bare = bare(a);
-    candidates(&bare, &Vocabulary::of(&bare))
-}
-
-/// A formula as the templates have it: without places.
-fn placeless(formula: &Expr) -> Expr {
-    let mut formula = formula.clone();
+/// The formula of a function, without places.
+fn formula(spec: &SpecText) -> String {
+    let mut formula = spec.function.body.clone().expect("it has a text");
     formula.walk_mut(&mut |e| e.at = Pos::default());
-    formula
+    text::print(&formula)
 }
 
 #[test]
 fn what_is_pasted_is_what_was_inferred() {
     let pasted = describe::<Probe<u64>>().expect("the probe has a description");
-    let filled = of(&pasted);
-    let mut looked_at = 0;
-    for spec in pasted.specs.iter().filter(|s| s.problem.is_none()) {
-        let candidate = filled
-            .iter()
-            .find(|c| c.name == spec.name)
-            .unwrap_or_else(|| panic!("no template gives {}", spec.name));
-        let text = heardof_core::ir::text::print(&placeless(
-            spec.function.body.as_ref().expect("it has a text"),
-        ));
-        assert_eq!(
-            heardof_core::ir::text::print(&candidate.formula),
-            text,
-            "{}",
-            line(&candidate.formula)
-        );
-        looked_at += 1;
+    let mut bare = pasted.clone();
+    let written = Vec::from_iter(bare.specs.extract_if(.., |spec| spec.problem.is_none()));
+    let lines = include_str!("pasted.rs").lines();
+    let source = String::from_iter(lines.filter(|line| line.starts_with("    #[invariant]")));
+
+    let inferred = extended(&bare, &source).expect("the functions fit the probe");
+
+    let added = &inferred.specs[bare.specs.len()..];
+    assert_eq!((written.len(), added.len()), (12, 12));
+    for (written, added) in written.iter().zip(added) {
+        assert_eq!((&added.name, &added.kind), (&written.name, &written.kind));
+        assert_eq!(formula(added), formula(written), "{}", added.name);
     }
-    assert_eq!(looked_at, 12);
 }

@@ -106,7 +106,6 @@ impl Clauses {
 
     /// Weakens the definitions of sets of values to `true`, so that only their sizes remain. The
     /// other clauses keep their numbers, and a clause that is never false gets no instance.
-    #[doc(hidden)]
     pub fn hide_values(&mut self, terms: &mut Terms) {
         self.hides_values = true;
         for clause in self.list.iter_mut().filter(|clause| !clause.variables.is_empty()) {
@@ -124,7 +123,6 @@ impl Clauses {
     /// Most steps preserve `∃v, t. φ(v, t)` with the same v and t. So the clauses of `∀v, t. ¬φ′`
     /// are instantiated only with Skolem constants, and their counterexample is as old as these.
     /// Fewer instances are sound, and all clauses stay as they are.
-    #[doc(hidden)]
     pub fn keep_witnesses(&mut self, terms: &Terms, goal: usize) {
         for (number, clause) in self.list.iter().enumerate() {
             if clause.source == Source::Assumption(goal) {

@@ -35,9 +35,9 @@ mod tests;
 mod tight;
 mod zero;
 
-#[doc(hidden)]
 pub use conversion::conversion_name;
 pub use model::{Element, Model, Table};
+pub use show::Entries;
 pub use tight::tightest;
 pub use zero::from_zero;
 
@@ -194,7 +194,6 @@ pub fn resume(
 ///
 /// # Errors
 /// Why that universe could not be searched.
-#[doc(hidden)]
 pub fn search_smallest(
     solver: &mut Solver,
     terms: &Terms,

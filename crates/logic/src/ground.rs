@@ -279,16 +279,14 @@ impl<'a> Engine<'a> {
         })
     }
 
-    /// Makes the run prefer the instances that the goal leads to. **No stable API.**
-    #[doc(hidden)]
+    /// Makes the run prefer the instances that the goal leads to.
     pub fn follow_triggers(&mut self) {
         self.triggers = Some(Triggers::default());
         self.options.levels += TRIGGERS_AHEAD;
     }
 
     /// As [`Engine::follow_triggers`], but also forwards: from the keys of the old state, and from
-    /// those that the round inserts. **No stable API.**
-    #[doc(hidden)]
+    /// those that the round inserts.
     pub fn follow_insertions(&mut self) {
         self.follow_triggers();
         self.triggers = Some(Triggers::forwards(self.unprimed.clone()));

@@ -31,20 +31,19 @@ pub(crate) fn is_collection(symbol: &Symbol) -> bool {
 }
 
 /// Where numbers stand. One place represents each class.
-#[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Place {
     /// Cardinalities and n.
     Count,
     /// The results of a function, or their elements.
     Result(Fun),
+    /// The argument of a function at this position.
     Argument(Fun, usize),
     /// A variable in a group of formulas.
     Variable(usize, Var),
 }
 
 /// The classes of the numbers in some formulas.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct Classes {
     /// Leads from every place to the one that represents its class.

@@ -1,5 +1,5 @@
 //! First-order formulas with sets and cardinalities: proofs and finite models by an SMT solver.
-//! This crate knows nothing of algorithms.
+//! This crate knows nothing of algorithms. This crate is internal, and has no stable API.
 //!
 //! | module | has |
 //! |---|---|

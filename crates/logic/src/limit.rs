@@ -49,7 +49,6 @@ impl Limits {
 
 /// The limit that stopped a computation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Exceeded {
     /// The limit on memory, in bytes.
     Memory(u64),

@@ -237,10 +237,6 @@ impl Reader<'_> {
     }
 }
 
-#[deprecated(note = "renamed to `SexpKind`")]
-#[doc(hidden)]
-pub use SexpKind as Kind;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -205,7 +205,7 @@ pub fn solve(text: &str, settings: &Settings) -> Result<Solved, SolveError> {
 ///
 /// # Errors
 /// When the file is not understood, or the solver fails.
-pub fn solve_with(
+fn solve_with(
     text: &str,
     settings: &Settings,
     provers: &mut [&mut dyn Prover],

@@ -29,12 +29,9 @@ mod process;
 mod tests;
 
 pub use error::SolverError;
-#[doc(hidden)]
 pub use fetch::tool;
-#[doc(hidden)]
 pub use locate::cache_directory;
 pub use locate::locate;
-#[doc(hidden)]
 pub use process::kill_all_before_exit;
 
 use crate::clock::Stopwatch;

@@ -30,7 +30,6 @@ mod tests;
 pub use checkpoint::Checkpoint;
 use heardof_lean::{SortedMap, SortedSet};
 use lists::Lists;
-#[doc(hidden)]
 pub use notation::Notation;
 pub use show::Wording;
 use std::collections::BTreeSet;
@@ -238,7 +237,6 @@ pub struct Facts {
 
 /// How large a term is when it is written out, without sharing. Both numbers saturate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Extent {
     /// The number of nodes.
     pub size: u32,
@@ -429,7 +427,3 @@ impl Terms {
         }
     }
 }
-
-#[deprecated(note = "renamed to `TermNode`")]
-#[doc(hidden)]
-pub use TermNode as Node;

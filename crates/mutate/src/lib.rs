@@ -1,4 +1,5 @@
-//! Generates the mutants of an algorithm, and tabulates their verdicts.
+//! Generates the mutants of an algorithm, and tabulates their verdicts. This crate is internal, and
+//! has no stable API.
 //!
 //! The time goes into judging the mutants, so this crate is not optimised. The stable paths of its
 //! items, and an example, are in `heardof_check::mutants`.
@@ -12,7 +13,6 @@ mod surface;
 pub use matrix::{Judgement, Kill, KillKind, Matrix, MatrixOptions, Row, run_matrix};
 pub use reasons::{Reasons, ReasonsError, Survivors};
 pub use surface::surface;
-#[doc(hidden)]
 pub use surface::with_references;
 
 use heardof_core::ir::adversary::RESTART;

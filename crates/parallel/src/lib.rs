@@ -1,4 +1,4 @@
-//! Spreads jobs over threads.
+//! Spreads jobs over threads. This crate is internal, and has no stable API.
 //!
 //! Jobs begin in their order, each on the next free thread. A thread has its own state, such as a
 //! solver process. After an error or a panic no further job begins; the caller gets it when the

@@ -7,6 +7,7 @@
 use crate::origin::Origin;
 use crate::term::{Term, Terms};
 use crate::ways::Ways;
+use std::fmt;
 
 /// What a condition establishes; the order is that of the report.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -73,11 +74,39 @@ pub struct Problem {
     pub assumed: Vec<String>,
     /// What the specification asks for and no condition covers, each with the reason: never
     /// silently left out.
-    pub uncovered: Vec<String>,
+    pub uncovered: Vec<Uncovered>,
     /// What has proved conditions before: it is tried first.
     pub ways: Ways,
 }
 
-#[deprecated(note = "renamed to `ConditionKind`")]
-#[doc(hidden)]
-pub use ConditionKind as Kind;
+/// A part of an algorithm that has no condition.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Uncovered {
+    /// The name of its function, or how the names of its conditions would begin.
+    pub name: String,
+    /// Why it has none.
+    pub reason: String,
+}
+
+impl Uncovered {
+    /// The name of the whole algorithm.
+    pub(crate) const EVERYTHING: &str = "everything";
+    /// The name of what remains when the limits stop a lowering.
+    pub(crate) const REST: &str = "everything else";
+
+    /// Whether it is what remains when the limits stop a lowering.
+    pub fn is_interruption(&self) -> bool {
+        self.name == Uncovered::REST
+    }
+
+    /// Whether any condition of the algorithm may be missing.
+    pub fn is_total(&self) -> bool {
+        self.name == Uncovered::EVERYTHING || self.is_interruption()
+    }
+}
+
+impl fmt::Display for Uncovered {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.name, self.reason)
+    }
+}

@@ -40,8 +40,7 @@ mod witness;
 
 pub use report::{Disagreement, Mismatch, Obstacle, Report, Tally};
 pub(crate) use run::{magnitude, scalars};
-// For the comparison with compiled code. No stable API.
-#[doc(hidden)]
+// For the comparison with compiled code.
 pub use {
     plan::{literals, nesting},
     sample::Sampler,

@@ -1,4 +1,5 @@
 //! Proofs for every n: the verification conditions of an algorithm, discharged by an SMT solver.
+//! This crate is internal, and has no stable API.
 //!
 //! | module | has |
 //! |---|---|
@@ -24,9 +25,7 @@ mod injected_bug;
 pub mod injected_bug;
 pub mod lower;
 pub mod minimal;
-#[doc(hidden)]
 pub mod name;
-#[doc(hidden)]
 pub mod notation;
 pub mod origin;
 mod portfolio;
@@ -38,7 +37,6 @@ pub mod vacuity;
 pub mod ways;
 pub mod witness;
 
-#[doc(hidden)]
 pub use heardof_logic::keys;
 pub use heardof_logic::{
     clause, clock, effort, finite, ground, limit, sexp, smtlib, solve, solver, term,

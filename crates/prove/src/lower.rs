@@ -87,7 +87,6 @@ mod maps;
 mod members;
 mod nested;
 mod occurs;
-#[doc(hidden)]
 pub mod open;
 mod operators;
 mod options;
@@ -115,12 +114,11 @@ mod value;
 mod words;
 mod world;
 
-#[doc(hidden)]
-#[allow(deprecated)]
-pub use coverage::{NO_ORDER, ONLY_REGISTERS};
+pub use coverage::NO_ORDER;
 pub use duties::is_asked;
+pub use sources::Revision;
 
-use crate::condition::Problem;
+use crate::condition::{Problem, Uncovered};
 use crate::effort::SLACK;
 use crate::limit::{self, Limits};
 use crate::requirement::{Coverage, Requirements, Subject};
@@ -133,7 +131,6 @@ use heardof_core::ir::adversary::lacks_choices;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::typed::Typed;
 use record::Record;
-use sources::Revision;
 use std::sync::Arc;
 use std::time::Duration;
 pub(crate) use world::requests;
@@ -145,12 +142,9 @@ const LIMITS: Limits = Limits::memory(64 << 20).and_steps(200_000_000);
 /// A shorter timeout is meant for the solver, and would make the set of conditions depend on the
 /// machine's load.
 const MIN_TIMEOUT: Duration = Duration::from_secs(1);
-/// The name of the gap that remains when the limits stop a lowering.
-const INTERRUPTED: &str = "everything else";
 
 /// The verification conditions of an algorithm, and the requirements that they establish.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Lowering {
     /// The conditions.
     pub problem: Problem,
@@ -160,36 +154,17 @@ pub struct Lowering {
     pub(crate) record: Record,
 }
 
-/// The verification conditions of an algorithm whose sorts are inferred, as
-/// [`describe`](heardof_core::describe()) gives it. If it declares late messages or restarts, pass
-/// its [extension](heardof_core::ir::adversary::extended); otherwise nothing is covered.
-pub fn lower(algorithm: &Algorithm) -> Problem {
-    lower_within(algorithm, Duration::MAX).problem
-}
-
-/// As [`lower`], with the requirements. `timeout` is time on an idle machine, as in
-/// [`crate::effort`].
-pub fn lower_within(algorithm: &Algorithm, timeout: Duration) -> Lowering {
+/// Lowers an algorithm whose sorts are inferred, as [`describe`](heardof_core::describe()) gives it.
+/// If it declares late messages or restarts, pass its
+/// [extension](heardof_core::ir::adversary::extended); otherwise nothing is covered. `timeout` is
+/// time on an idle machine, as in [`crate::effort`].
+pub fn lower(algorithm: &Algorithm, timeout: Duration) -> Lowering {
     lower_program(algorithm, Typed::new(algorithm).map(Arc::new), timeout, Revision::Current)
 }
 
-/// As [`lower_within`], with the typed program that the machine already has. **No stable API.**
-#[doc(hidden)]
-pub fn lower_machine(machine: &dyn Machine, timeout: Duration) -> Lowering {
-    lower_program(machine.algorithm(), machine.typed_program(), timeout, Revision::Current)
-}
-
-/// As [`lower_machine`], with the formulas of release 0.1.3, for its certificates. **No stable
-/// API.**
-#[doc(hidden)]
-pub fn lower_as_earlier(machine: &dyn Machine, timeout: Duration) -> Lowering {
-    lower_program(machine.algorithm(), machine.typed_program(), timeout, Revision::Of013)
-}
-
-/// The same with the formulas of releases 0.1.4 to 0.1.6. **No stable API.**
-#[doc(hidden)]
-pub fn lower_as_previous(machine: &dyn Machine, timeout: Duration) -> Lowering {
-    lower_program(machine.algorithm(), machine.typed_program(), timeout, Revision::Of016)
+/// Lowers the typed program that `machine` already has, to the formulas of `revision`.
+pub fn lower_machine(machine: &dyn Machine, timeout: Duration, revision: Revision) -> Lowering {
+    lower_program(machine.algorithm(), machine.typed_program(), timeout, revision)
 }
 
 fn lower_program(
@@ -203,7 +178,7 @@ fn lower_program(
         .map_err(|error| error.to_string())
         .and_then(|typed| assemble(&typed, limits, revision));
     let ((problem, coverage), record) = assembled.unwrap_or_else(|reason| {
-        let gap = format!("everything: {reason}");
+        let gap = Uncovered { name: Uncovered::EVERYTHING.into(), reason };
         let problem = Problem {
             terms: Terms::new(),
             conditions: vec![],
@@ -249,7 +224,7 @@ fn in_revision(typed: &Typed, limits: Limits, revision: Revision) -> Result<Asse
 
     let basic = run_passes(typed, limits, Encoding::Basic, revision, PASSES)?;
     let gaps = &basic.coverage.gaps;
-    if gaps.last().is_none_or(|(_, gap)| gap.starts_with(INTERRUPTED)) {
+    if gaps.last().is_none_or(|(_, gap)| gap.is_interruption()) {
         return Ok(basic);
     }
 
@@ -258,8 +233,7 @@ fn in_revision(typed: &Typed, limits: Limits, revision: Revision) -> Result<Asse
 }
 
 /// The conditions of the basic encoding, if that covers only a part of the algorithm. Stored
-/// certificates may prove these instead of those of [`lower`]. **No stable API.**
-#[doc(hidden)]
+/// certificates may prove these instead of those of [`lower`].
 pub fn superseded(machine: &dyn Machine) -> Option<Problem> {
     let typed = machine.typed_program().ok()?;
     let (problem, _) =
@@ -305,7 +279,12 @@ fn run_passes<'a>(
         match faults::of(&mut assembly.world) {
             Ok(faults) => assembly.world.faults = faults,
             Err(trouble) => {
-                return assembly.gap_at(Subject::Algorithm, "everything", "faults", &trouble);
+                return assembly.gap_at(
+                    Subject::Algorithm,
+                    Uncovered::EVERYTHING,
+                    "faults",
+                    &trouble,
+                );
             }
         }
         for pass in passes {
@@ -319,7 +298,7 @@ fn run_passes<'a>(
         assembly.conditions.truncate(completed);
         assembly.gap(
             Subject::Algorithm,
-            INTERRUPTED,
+            Uncovered::REST,
             &format!("{exceeded} while the algorithm was translated to formulas"),
         );
     }
@@ -347,7 +326,7 @@ mod tests {
                 run_passes(&typed, LIMITS, Encoding::Basic, Revision::Current, passes)
                     .unwrap()
                     .finish();
-            problem.uncovered.join("\n")
+            Vec::from_iter(problem.uncovered.iter().map(Uncovered::to_string)).join("\n")
         };
 
         assert_eq!(gaps(PASSES), "");

@@ -1,4 +1,4 @@
-//! The names of conditions. **No stable API.**
+//! The names of conditions.
 //!
 //! A [`Name`] prints as [`Condition::name`], and [`Name::parse`] reads that back. Stored
 //! certificates and ways contain these texts, so they must not change.
@@ -12,7 +12,6 @@ use std::fmt;
 /// What a condition is about. A `claim` is the name of a function of the specification.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[allow(missing_docs, reason = "each variant explains its fields")]
-#[non_exhaustive]
 pub enum Topic<'a> {
     /// `initial/CLAIM`: the first states satisfy an invariant.
     Initial { claim: &'a str },
@@ -47,7 +46,6 @@ pub enum Topic<'a> {
 
 /// The name of a condition: `TOPIC[.CONJUNCT][#OCCURRENCE]`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Name<'a> {
     /// What the condition is about.
     pub topic: Topic<'a>,
@@ -177,7 +175,6 @@ impl<'a> Topic<'a> {
 
 impl Condition {
     /// What its name says. It is `None` for a condition that the translation has not made.
-    #[doc(hidden)]
     pub fn topic(&self) -> Option<Topic<'_>> {
         Topic::of(&self.name)
     }

@@ -1,5 +1,4 @@
-//! Gives symbols the names of the algorithm's fields, variants and constants, for display only. No
-//! stable API.
+//! Gives symbols the names of the algorithm's fields, variants and constants, for display only.
 //!
 //! For example, `len_of_log_(i)` is shown as `log′(i).len()`, `role(i) = 2` as
 //! `role(i) = Role::Leader`, and `pid_7` as `BROKER`.

@@ -5,7 +5,6 @@ use std::fmt;
 
 /// Where a hypothesis comes from, with the name of the function, round or symbol.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Origin<'a> {
     /// An invariant of the text.
     Invariant(&'a str),

@@ -11,6 +11,9 @@ mod queue;
 mod steps;
 mod survey;
 mod task;
+mod unknown;
+
+pub use unknown::{Failure, Unknown};
 
 use crate::certificate;
 use crate::clause::Clauses;
@@ -48,7 +51,6 @@ pub struct Settings {
 
 /// What a search may give up to end sooner. By default it gives up nothing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
 pub struct Shortcuts {
     /// Once a condition is refuted, the others of its problem get only as many attempts as it took.
     /// Those that need more are unknown: see [`Proof::is_abandoned`]. Where there are collections,
@@ -59,11 +61,6 @@ pub struct Shortcuts {
     pub early_quantifiers: bool,
 }
 
-/// Why a condition is unknown that [`Shortcuts::stop_at_refutation`] has cut short.
-const ABANDONED: &str = "given up early, because another condition has a counterexample";
-/// How the reason begins if a condition fails only for what a summary allows.
-const WEAK_SUMMARY: &str = "the summary of";
-
 /// The verdict on one condition.
 #[derive(Clone, Debug)]
 pub enum Verdict {
@@ -73,7 +70,7 @@ pub enum Verdict {
     /// a counterexample to induction, which may be unreachable.
     Refuted(Box<Model>),
     /// Neither proved nor refuted, and why.
-    Unknown(String),
+    Unknown(Unknown),
 }
 
 /// How a condition was proved.
@@ -132,6 +129,7 @@ pub fn prove(
     prove_each(
         std::slice::from_ref(problem),
         settings,
+        Shortcuts::default(),
         &|_, proof| done(proof),
         &mut |_, found| proofs = found,
     )?;
@@ -140,24 +138,12 @@ pub fn prove(
 
 /// The same for several problems. A thread that has nothing left to do for one begins with the
 /// next: no thread waits for the last condition of each. `ended` gets the answers of one problem
-/// after the other, in their order; both say which problem it is, from 0.
+/// after the other, in their order; both say which problem it is, from 0. With `shortcuts`,
+/// `done` may hear of a verdict that `ended` gets as unknown.
 ///
 /// # Errors
 /// When the solver cannot be started or dies.
 pub fn prove_each(
-    problems: &[Problem],
-    settings: &Settings,
-    done: &(dyn Fn(usize, &Proof) + Sync),
-    ended: &mut dyn FnMut(usize, Vec<Proof>),
-) -> Result<(), SolverError> {
-    prove_each_with(problems, settings, Shortcuts::default(), done, ended)
-}
-
-/// As [`prove_each`], with shortcuts. `done` may hear of a verdict that `ended` gets as unknown.
-///
-/// # Errors
-/// When the solver cannot be started or dies.
-pub fn prove_each_with(
     problems: &[Problem],
     settings: &Settings,
     shortcuts: Shortcuts,
@@ -264,10 +250,10 @@ fn search(
         let bytes = proof.bytes();
         if bytes > 0 && stored[turn.problem].fetch_add(bytes, Ordering::Relaxed) > MAX_STORED_BYTES
         {
-            proof.verdict = Verdict::Unknown(format!(
+            proof.verdict = Verdict::Unknown(Unknown::Stopped(format!(
                 "the memory limit of {} MiB for all proofs was reached",
                 MAX_STORED_BYTES >> 20
-            ));
+            )));
         }
         done(turn.problem, &proof);
         Ok((turn, proof))
@@ -295,7 +281,7 @@ fn search(
 }
 
 fn abandoned() -> Verdict {
-    Verdict::Unknown(ABANDONED.into())
+    Verdict::Unknown(Unknown::Abandoned)
 }
 
 /// What is known to take long comes first, so that no thread is left alone with it at the end.
@@ -376,12 +362,12 @@ pub(crate) fn one(
 impl Proof {
     /// Whether it is unknown only because [`Shortcuts::stop_at_refutation`] has cut it short.
     pub fn is_abandoned(&self) -> bool {
-        matches!(&self.verdict, Verdict::Unknown(why) if why == ABANDONED)
+        matches!(self.verdict, Verdict::Unknown(Unknown::Abandoned))
     }
     /// Whether it is unknown because the summary of a loop or an operation allows a counterexample
     /// that the code may not have.
     pub fn has_weak_summary(&self) -> bool {
-        matches!(&self.verdict, Verdict::Unknown(why) if why.starts_with(WEAK_SUMMARY))
+        matches!(self.verdict, Verdict::Unknown(Unknown::WeakSummary { .. }))
     }
     /// Whether some part of it is by the solver's own quantifiers.
     fn uses_solver_quantifiers(&self) -> bool {

@@ -20,7 +20,7 @@ mod replay;
 mod scale;
 
 pub use replay::witness::{Act, Witness, starts_initially, witness};
-pub use replay::{Replay, is_forged_overflow, replay, replay_within};
+pub use replay::{Replay, is_forged_overflow, replay};
 
 use crate::condition::{Condition, Problem};
 use crate::finite::Model;
@@ -46,6 +46,8 @@ use std::time::Duration;
 pub struct Explanation {
     /// What does not depend on a process: `n`, `phase`, parameters, the coordinator.
     pub constants: Vec<(String, String)>,
+    /// The names of the constants whose value is a table of several values.
+    pub tabulated: Vec<String>,
     /// A heading and a row for each process.
     pub table: Vec<Vec<String>>,
     /// The part of the goal that is false, or why it could not be found.
@@ -60,19 +62,9 @@ pub struct Explanation {
     pub invariants: Vec<String>,
 }
 
-/// Explains a counterexample to a condition.
+/// Explains a counterexample to a condition. The search for the broken part of the goal ends after
+/// `timeout`, as time on an idle machine.
 pub fn explain(
-    problem: &Problem,
-    algorithm: &Algorithm,
-    condition: &Condition,
-    model: &Model,
-) -> Explanation {
-    explain_within(problem, algorithm, condition, model, Duration::MAX)
-}
-
-/// As [`explain`]. The search for the broken part of the goal ends after `timeout`, as time on an
-/// idle machine.
-pub fn explain_within(
     problem: &Problem,
     algorithm: &Algorithm,
     condition: &Condition,
@@ -93,8 +85,10 @@ pub fn explain_within(
     let invariants: Vec<Term> =
         condition.hypotheses.iter().filter(assumed).map(|h| h.formula).collect();
     let uses = Uses::new(problem, algorithm, condition, &invariants);
+    let (constants, tabulated) = constants(reader, algorithm);
     let mut explanation = Explanation {
-        constants: constants(reader, algorithm),
+        constants,
+        tabulated,
         table: table(reader, algorithm),
         broken,
         unmentioned: uses.unmentioned(),
@@ -125,7 +119,8 @@ fn is_reserved(name: &str) -> bool {
 }
 
 /// What is no function of a process, and no part of a field.
-fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)> {
+/// [`Explanation::constants`] and [`Explanation::tabulated`].
+fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> (Vec<(String, String)>, Vec<String>) {
     let of_fields: SortedSet<String> = algorithm
         .fields
         .iter()
@@ -133,6 +128,7 @@ fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)>
         .collect();
     let wording = Wording { primes: true, ..Wording::default() };
     let mut out = vec![("n".to_string(), reader.model.n.to_string())];
+    let mut tabulated = vec![];
     let given = Given::all(reader, algorithm);
     let mut of_given: SortedSet<String> = given.iter().flat_map(Given::symbols).collect();
     let extension = Extension::of(algorithm);
@@ -162,13 +158,18 @@ fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)>
             _ if is_reserved(&symbol.name) => {}
             _ => {
                 let entries = reader.model.entries(reader.terms, *fun, table);
-                // The same everywhere.
-                let entries = entries.strip_prefix("else ").map(String::from).unwrap_or(entries);
-                out.push((wording.symbol(&symbol.name), entries));
+                let name = wording.symbol(&symbol.name);
+                if entries.exceptions.is_empty() {
+                    // The value is the same everywhere.
+                    out.push((name, entries.usual.unwrap_or_default()));
+                } else {
+                    tabulated.push(name.clone());
+                    out.push((name, entries.to_string()));
+                }
             }
         }
     }
-    out
+    (out, tabulated)
 }
 
 /// How often a name is primed in a condition over several rounds.

@@ -6,7 +6,7 @@
 //! operations are defined: the formulas of a round say nothing true about a subtraction that goes
 //! below zero.
 
-use crate::condition::{Condition, Problem};
+use crate::condition::{Condition, Problem, Uncovered};
 use crate::name::Topic;
 use crate::origin::Origin;
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
@@ -32,12 +32,11 @@ pub(crate) struct Coverage {
     /// By the name of the condition.
     pub subjects: BTreeMap<String, Subject>,
     /// What has no condition, and why.
-    pub gaps: Vec<(Subject, String)>,
+    pub gaps: Vec<(Subject, Uncovered)>,
 }
 
 /// The result of one condition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Outcome {
     /// Valid for every n.
     Proved,
@@ -51,7 +50,6 @@ pub enum Outcome {
 
 /// The verdict on a requirement.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Status {
     /// It holds for every n, given the assumptions.
     Proved,
@@ -104,7 +102,6 @@ impl Status {
 
 /// A marked function of the specification.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Requirement {
     /// The function's name.
     pub name: String,
@@ -219,7 +216,7 @@ impl Requirements {
                 name: spec.name.clone(),
                 kind: spec.kind.clone(),
                 conditions: conditions.iter().map(|condition| condition.name.clone()).collect(),
-                gaps: gaps.map(|(_, gap)| gap.clone()).collect(),
+                gaps: gaps.map(|(_, gap)| gap.to_string()).collect(),
                 premises: hypotheses
                     .filter_map(|hypothesis| function(hypothesis.origin()))
                     .chain(order.unwrap_or_default().iter().copied())
@@ -242,7 +239,6 @@ impl Requirements {
         self.list.iter()
     }
     /// The conditions that the proof of a requirement rests on, also through its premises.
-    #[doc(hidden)]
     pub fn basis(&self, name: &str) -> BTreeSet<&String> {
         let mut names = vec![name];
         let mut conditions = BTreeSet::from_iter(&self.definedness);

@@ -11,7 +11,6 @@ mod images;
 
 use crate::name::Topic;
 pub use crate::portfolio::Slice;
-#[doc(hidden)]
 pub use images::{counts_values, is_image_size};
 
 use crate::condition::{Condition, Hypothesis};

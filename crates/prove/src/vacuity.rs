@@ -49,20 +49,7 @@ impl Consistency {
     }
 }
 
-/// The hypotheses of every condition, in the order of the conditions. One that goes over several
-/// rounds is as good as the worst of its steps.
-///
-/// # Errors
-/// When the solver cannot be started or dies.
-pub fn consistency(
-    problem: &Problem,
-    settings: &Settings,
-) -> Result<Vec<Consistency>, SolverError> {
-    consistency_with(problem, settings, &|_, _| ())
-}
-
-/// The most work of [`consistency`]. **No stable API.**
-#[doc(hidden)]
+/// The most work of [`consistency`].
 pub fn max_work(problem: &Problem, settings: &Settings) -> Duration {
     let sets: usize = problem.conditions.iter().map(|c| c.steps.len().max(1)).sum();
     // An attempt at either question may continue for a second before it is interrupted.
@@ -70,13 +57,14 @@ pub fn max_work(problem: &Problem, settings: &Settings) -> Duration {
     each.saturating_mul(u32::try_from(sets).unwrap_or(u32::MAX))
 }
 
-/// As [`consistency`]. `progress` gets the number of each set of hypotheses, from 1, and the number
-/// of all. **No stable API.**
+/// The hypotheses of every condition, in the order of the conditions. One that goes over several
+/// rounds is as good as the worst of its steps.
+///
+/// `progress` gets the number of each set of hypotheses, from 1, and the number of all.
 ///
 /// # Errors
 /// When the solver cannot be started or dies.
-#[doc(hidden)]
-pub fn consistency_with(
+pub fn consistency(
     problem: &Problem,
     settings: &Settings,
     progress: &dyn Fn(usize, usize),
@@ -223,7 +211,7 @@ fn contradiction(
         Some(Verdict::Proved(_)) => Consistency::Contradictory,
         Some(Verdict::Refuted(model)) => Consistency::Satisfied(model.n),
         Some(Verdict::Unknown(why)) => {
-            Consistency::Unknown([failures, vec![why]].concat().join("; "))
+            Consistency::Unknown([failures, vec![why.to_string()]].concat().join("; "))
         }
         None => Consistency::Unknown(failures.join("; ")),
     })

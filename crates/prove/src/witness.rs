@@ -27,7 +27,6 @@ mod runs;
 mod starts;
 mod walk;
 
-#[doc(hidden)]
 pub use runs::random_runs;
 
 use crate::requirement::{Requirement, Status};
@@ -55,7 +54,6 @@ const SMALL_SIZE: usize = 3;
 
 /// How far a run was shown to go.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[non_exhaustive]
 pub enum Extent {
     /// This many rounds. The assumptions may still end it later.
     Rounds(usize),
@@ -67,7 +65,6 @@ pub enum Extent {
 
 /// A run within the assumptions.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Witness {
     /// The number of processes.
     pub n: usize,
@@ -79,7 +76,6 @@ pub struct Witness {
 
 /// Why claims lack their witness.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Missing {
     /// The search could not execute the algorithm, and why.
     Execution(String),
@@ -106,7 +102,6 @@ pub enum Missing {
 
 /// The result of [`find`].
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Witnesses {
     /// For each size with runs, in order: the one that goes least far.
     pub runs: Vec<Witness>,
@@ -119,15 +114,11 @@ pub struct Witnesses {
     /// The `#[liveness]` predicates of these good phases that read the state, the time or the
     /// earlier kernel. Other runs may be unable to satisfy them, whatever is delivered later.
     pub beyond_network: Vec<String>,
-    /// What the algorithm declares, and the assumptions admit. **No stable API.**
-    #[doc(hidden)]
+    /// What the algorithm declares, and the assumptions admit.
     pub contents: Vec<Element>,
-    /// What it declares, and no admitted parameters have. **No stable API.**
-    #[doc(hidden)]
+    /// What it declares, and no admitted parameters have.
     pub excluded: Vec<Element>,
-    /// What it declares, and no run was found with, each with the reason why that is no gap. **No
-    /// stable API.**
-    #[doc(hidden)]
+    /// What it declares, and no run was found with, each with the reason why that is no gap.
     pub unseen: Vec<(Element, &'static str)>,
     /// What was not found.
     pub missing: Option<Missing>,

@@ -7,7 +7,7 @@ use heardof_core::Interpreted;
 use heardof_core::ir::Algorithm;
 use heardof_prove::certificate;
 use heardof_prove::crosscheck::{Options, cross_check};
-use heardof_prove::lower::{lower, lower_within};
+use heardof_prove::lower::lower;
 use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::refutation::{Replay, explain, replay};
 use heardof_prove::solver::{Choice, locate};
@@ -179,13 +179,16 @@ const SEQUENCES: &[(&str, &str)] = &[
 pub fn agree_with_the_evaluator(rows: &[(&str, &str)]) {
     let problem = |(field, update): &(&str, &str)| {
         let algorithm = algorithm(field, update, "old.a == new.b");
-        let lowering = lower_within(&algorithm, Duration::MAX);
+        let lowering = lower(&algorithm, Duration::MAX);
         let found = match cross_check(
             &lowering,
             &Interpreted::new(algorithm),
             &Options::default().runs(12).exact(),
         ) {
-            _ if !lowering.problem.uncovered.is_empty() => lowering.problem.uncovered.join("\n"),
+            _ if !lowering.problem.uncovered.is_empty() => {
+                Vec::from_iter(lowering.problem.uncovered.iter().map(ToString::to_string))
+                    .join("\n")
+            }
             Err(disagreement) => disagreement.to_string(),
             Ok(report)
                 if !report.confirms_a_step() || 10 * report.skipped() > report.comparisons() =>
@@ -215,8 +218,8 @@ fn operations_of_sequences_agree_with_the_evaluator() {
 #[test]
 fn collections_that_processes_are_given_agree_with_the_evaluator() {
     let algorithm = read("testdata/translation/given_collections.rs");
-    let lowering = lower_within(&algorithm, Duration::MAX);
-    assert_eq!(lowering.problem.uncovered, Vec::<String>::new());
+    let lowering = lower(&algorithm, Duration::MAX);
+    assert_eq!(lowering.problem.uncovered, []);
     let report =
         cross_check(&lowering, &Interpreted::new(algorithm), &Options::default().runs(24).exact());
     assert_eq!(report.unwrap_or_else(|found| panic!("{found}")).not_compared().next(), None);
@@ -352,8 +355,8 @@ pub fn claims_get_their_verdicts(rows: &Claims, failure: Failure) {
         rows.iter().flat_map(|row| [(row.0, row.1, row.2, true), (row.0, row.1, row.3, false)])
     {
         let algorithm = algorithm(field, update, claim);
-        let (problem, mut is_refuted) = (lower(&algorithm), false);
-        let mut found = problem.uncovered.clone();
+        let (problem, mut is_refuted) = (lower(&algorithm, Duration::MAX).problem, false);
+        let mut found = Vec::from_iter(problem.uncovered.iter().map(ToString::to_string));
         for (condition, proof) in problem
             .conditions
             .iter()
@@ -377,9 +380,15 @@ pub fn claims_get_their_verdicts(rows: &Claims, failure: Failure) {
                 }
                 Verdict::Refuted(model) => {
                     is_refuted = true;
-                    let replayed =
-                        replay(&problem, &Interpreted::new(algorithm.clone()), condition, model);
-                    let table = explain(&problem, &algorithm, condition, model).table;
+                    let replayed = replay(
+                        &problem,
+                        &Interpreted::new(algorithm.clone()),
+                        condition,
+                        model,
+                        Duration::MAX,
+                    );
+                    let table =
+                        explain(&problem, &algorithm, condition, model, Duration::MAX).table;
                     found.extend(
                         (replayed != Replay::Same || !table[0][1].starts_with('a'))
                             .then(|| format!("{}: {replayed:?} {table:?}", proof.name)),
@@ -418,7 +427,7 @@ fn a_counterexample_shows_what_processes_are_given_as_values() {
         return not_tested(error);
     }
     let algorithm = read("testdata/translation/given_collections.rs");
-    let mut problem = lower(&algorithm);
+    let mut problem = lower(&algorithm, Duration::MAX).problem;
     problem.conditions.retain(|condition| condition.name == "inductive/Exchange/extends.1");
     let settings =
         Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
@@ -426,7 +435,7 @@ fn a_counterexample_shows_what_processes_are_given_as_values() {
     let (condition, Verdict::Refuted(model)) = (&problem.conditions[0], &proofs[0].verdict) else {
         panic!("{:?}", proofs[0].verdict)
     };
-    let shown = explain(&problem, &algorithm, condition, model);
+    let shown = explain(&problem, &algorithm, condition, model, Duration::MAX);
     assert_eq!(
         shown.table[0][..7],
         ["process", "log", "votes", "seen", "index_of", "input", "request"]
@@ -438,7 +447,10 @@ fn a_counterexample_shows_what_processes_are_given_as_values() {
             shown.constants
         );
     }
-    assert_eq!(replay(&problem, &Interpreted::new(algorithm), condition, model), Replay::Same);
+    assert_eq!(
+        replay(&problem, &Interpreted::new(algorithm), condition, model, Duration::MAX),
+        Replay::Same
+    );
 }
 
 #[test]
@@ -448,7 +460,7 @@ fn an_index_out_of_range_is_an_obligation() {
         ("p.a[0] = 1;", "index"),
         ("p.a = p.b[1..].to_vec();", "slice"),
     ] {
-        let problem = lower(&algorithm("Vec<u64>", update, "true"));
+        let problem = lower(&algorithm("Vec<u64>", update, "true"), Duration::MAX).problem;
         let prefix = format!("defined/R/update:{obligation}@");
         assert!(
             problem.conditions.iter().any(|condition| condition.name.starts_with(&prefix)),
@@ -464,16 +476,17 @@ fn nested_collections_have_symbols_only_if_they_are_read() {
     // The certificates of the first algorithm rely on that.
     let update = "p.a.insert(mailbox.senders()); p.b = p.a.clone();";
     for (claim, has_symbols) in [("old.k == new.k", false), ("old.a == new.a", true)] {
-        let problem = lower(&algorithm("Set<Set<Pid>>", update, claim));
-        assert_eq!(problem.uncovered, Vec::<String>::new());
+        let problem = lower(&algorithm("Set<Set<Pid>>", update, claim), Duration::MAX).problem;
+        assert_eq!(problem.uncovered, []);
         assert_eq!(problem.terms.find("key_of_a").is_some(), has_symbols, "{claim}");
     }
 }
 
 #[test]
 fn a_predicate_that_reads_heard_of_sets_through_an_axiom_must_survive_halting() {
-    let problem = lower(&read_source(
-        "use heardof::prelude::*;
+    let problem = lower(
+        &read_source(
+            "use heardof::prelude::*;
         #[derive(State)]
         pub struct P { pub done: bool }
         #[process]
@@ -498,7 +511,10 @@ fn a_predicate_that_reads_heard_of_sets_through_an_axiom_must_survive_halting() 
             #[termination]
             fn done(s: &System<Self>) -> bool { s.forall(|i| s[i].done) }
         }",
-    ));
+        ),
+        Duration::MAX,
+    )
+    .problem;
     assert!(
         problem
             .conditions

@@ -14,6 +14,7 @@ use heardof_prove::term::{Term, TermNode, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::Path;
+use std::time::Duration;
 
 /// A formula with its variables numbered in the order in which they occur, so that it does not
 /// depend on what was lowered before.
@@ -63,7 +64,7 @@ fn variables(
 /// Symbols, then every condition: its hypotheses by label and number, its goal. A formula is
 /// written where it first occurs.
 fn listing(algorithm: &Algorithm) -> String {
-    let problem = lower(algorithm);
+    let problem = lower(algorithm, Duration::MAX).problem;
     let (mut out, mut formulas) = (String::new(), vec![]);
     for (_, symbol) in problem.terms.symbols() {
         let arguments: Vec<String> = symbol.arguments.iter().map(ToString::to_string).collect();

@@ -8,7 +8,7 @@ use heardof_core::ir::Algorithm;
 use heardof_core::machine::Stuck;
 use heardof_prove::condition::Hypothesis;
 use heardof_prove::crosscheck::{Disagreement, Mismatch, Obstacle, Options, Report, cross_check};
-use heardof_prove::lower::lower_within;
+use heardof_prove::lower::lower;
 use std::time::Duration;
 
 const SAMPLER: &str = include_str!("../testdata/translation/sampler.rs");
@@ -19,7 +19,7 @@ fn compare(
     executed: &Algorithm,
     options: &Options,
 ) -> Result<Report, Box<Disagreement>> {
-    cross_check(&lower_within(lowered, Duration::MAX), &Interpreted::new(executed.clone()), options)
+    cross_check(&lower(lowered, Duration::MAX), &Interpreted::new(executed.clone()), options)
 }
 
 #[track_caller]
@@ -237,7 +237,7 @@ fn a_missing_obligation_is_found() {
 #[test]
 fn a_hypothesis_of_unknown_origin_is_reported() {
     let algorithm = storing("None");
-    let mut lowering = lower_within(&algorithm, Duration::MAX);
+    let mut lowering = lower(&algorithm, Duration::MAX);
     let formula = lowering.problem.terms.bool(false);
     lowering.problem.conditions[0]
         .hypotheses

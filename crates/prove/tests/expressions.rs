@@ -67,7 +67,7 @@ fn updating(claim: &str, body: &str) -> Algorithm {
 /// The kinds of the refuted conditions, such as `property` or `defined`. All other conditions must
 /// be proved.
 fn refuted(problem: &Problem) -> Vec<String> {
-    assert_eq!(problem.uncovered, Vec::<String>::new());
+    assert_eq!(problem.uncovered, []);
     let settings =
         Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 1 };
     let mut kinds = vec![];
@@ -83,14 +83,14 @@ fn refuted(problem: &Problem) -> Vec<String> {
 }
 
 fn assert_not_covered(algorithm: &Algorithm, reason: &str, case: &str) {
-    let problem = lower(algorithm);
+    let problem = lower(algorithm, Duration::MAX).problem;
     assert!(
-        problem.uncovered.iter().any(|gap| gap.contains(reason)),
+        problem.uncovered.iter().any(|gap| gap.to_string().contains(reason)),
         "{case}: {:?}",
         problem.uncovered
     );
     assert!(
-        problem.uncovered.iter().all(|gap| !gap.contains("free variable")),
+        problem.uncovered.iter().all(|gap| !gap.to_string().contains("free variable")),
         "{case}: {:?}",
         problem.uncovered
     );
@@ -187,7 +187,13 @@ fn claims_have_the_meaning_of_rust() {
     for (field, claim, expected) in cases {
         let items = if claim.contains("two()") { items } else { "" };
         assert_eq!(
-            refuted(&lower(&algorithm(&[("FIELD", field), ("CLAIM", claim), ("ITEMS", items)]))),
+            refuted(
+                &lower(
+                    &algorithm(&[("FIELD", field), ("CLAIM", claim), ("ITEMS", items)]),
+                    Duration::MAX
+                )
+                .problem
+            ),
             *expected,
             "{claim}"
         );
@@ -212,8 +218,9 @@ fn over_approximations_prove_no_false_claim() {
         ),
     ] {
         let claim = format!("s.forall(|i| {claim})");
-        let problem = lower(&algorithm(&[("FIELD", field), ("CLAIM", &claim)]));
-        assert_eq!(problem.uncovered, Vec::<String>::new());
+        let problem =
+            lower(&algorithm(&[("FIELD", field), ("CLAIM", &claim)]), Duration::MAX).problem;
+        assert_eq!(problem.uncovered, []);
 
         let settings =
             Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(1), threads: 1 };
@@ -290,7 +297,11 @@ fn assignments_take_effect_in_the_order_of_evaluation() {
             "(method insert (field p x) (block (set (field p x) (call Set::new)) (method id ctx)))",
         ),
     ] {
-        assert_eq!(refuted(&lower(&updating(claim, body))), Vec::<String>::new(), "{body}");
+        assert_eq!(
+            refuted(&lower(&updating(claim, body), Duration::MAX).problem),
+            Vec::<String>::new(),
+            "{body}"
+        );
     }
 }
 
@@ -299,11 +310,15 @@ fn a_rotation_in_a_helper_gives_the_same_conditions() {
     let goals = |body: &str| {
         let method = format!("fn coordinator(phase: Phase, n: usize, _: &()) -> Pid {{ {body} }}");
         let items = "#[pure] fn next(phase: Phase, n: usize) -> Pid { phase.rotate(n) }";
-        let problem = lower(&algorithm(&[
-            ("METHOD", &method),
-            ("ITEMS", items),
-            ("CLAIM", "s[s.coordinator()].flag"),
-        ]));
+        let problem = lower(
+            &algorithm(&[
+                ("METHOD", &method),
+                ("ITEMS", items),
+                ("CLAIM", "s[s.coordinator()].flag"),
+            ]),
+            Duration::MAX,
+        )
+        .problem;
         problem
             .conditions
             .iter()

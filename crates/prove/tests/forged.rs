@@ -4,7 +4,7 @@
 use super::translation::read_source;
 use heardof_core::Interpreted;
 use heardof_prove::crosscheck::{Options, cross_check};
-use heardof_prove::lower::lower_within;
+use heardof_prove::lower::lower;
 use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::refutation::{Replay, replay};
 use heardof_prove::solver::{Choice, locate};
@@ -55,9 +55,9 @@ fn verdicts(faults: &str, kept: &str, update: &str) -> String {
     let machine = Interpreted::new(read_source(
         &SOURCE.replace("FAULTS", faults).replace("KEPT", kept).replace("UPDATE", &update),
     ));
-    let lowering = lower_within(heardof_core::Machine::algorithm(&machine), Duration::MAX);
+    let lowering = lower(heardof_core::Machine::algorithm(&machine), Duration::MAX);
     let mut problem = lowering.problem.clone();
-    assert_eq!(problem.uncovered, Vec::<String>::new(), "{update}");
+    assert_eq!(problem.uncovered, [], "{update}");
     cross_check(&lowering, &machine, &Options::default().runs(6))
         .unwrap_or_else(|disagreement| panic!("{update}: {disagreement}"));
     problem.conditions.retain(|condition| {
@@ -69,14 +69,16 @@ fn verdicts(faults: &str, kept: &str, update: &str) -> String {
     let signs =
         proofs.iter().zip(&problem.conditions).map(|(proof, condition)| match &proof.verdict {
             Verdict::Proved(_) => "+".into(),
-            Verdict::Refuted(model) => match replay(&problem, &machine, condition, model) {
-                Replay::Same => "-".into(),
-                Replay::Not(why) if why.contains("forged size") => "!".into(),
-                other => format!("{other:?} in {}", model.show(&problem.terms)),
-            },
-            Verdict::Unknown(why) if why.contains("there is a model") => "?".into(),
+            Verdict::Refuted(model) => {
+                match replay(&problem, &machine, condition, model, Duration::MAX) {
+                    Replay::Same => "-".into(),
+                    Replay::Not(why) if why.to_string().contains("forged size") => "!".into(),
+                    other => format!("{other:?} in {}", model.show(&problem.terms)),
+                }
+            }
+            Verdict::Unknown(why) if why.to_string().contains("there is a model") => "?".into(),
             Verdict::Unknown(_) if proof.has_weak_summary() => "?".into(),
-            Verdict::Unknown(why) => why.clone(),
+            Verdict::Unknown(why) => why.to_string(),
         });
     signs.collect()
 }
@@ -188,8 +190,8 @@ fn a_size_that_the_algorithm_makes_large_gets_a_condition() {
     ] {
         let update = format!("let v: Vec<u8> = Vec::with_capacity(p.own); if mailbox.len() > 1 {{ {step} }}");
         let source = SOURCE.replace("FAULTS", BYZANTINE).replace("KEPT", "usize").replace("UPDATE", &update);
-        let problem = lower_within(&read_source(&source), Duration::MAX).problem;
-        assert_eq!(problem.uncovered, Vec::<String>::new(), "{step}");
+        let problem = lower(&read_source(&source), Duration::MAX).problem;
+        assert_eq!(problem.uncovered, [], "{step}");
         assert_eq!(problem.conditions.iter().any(|c| c.name.contains(":length@")), is_large, "{step}");
     }
 }

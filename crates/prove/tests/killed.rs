@@ -47,6 +47,6 @@ fn a_solver_that_does_not_stop_costs_a_condition_and_not_the_run() {
         let Verdict::Unknown(why) = &proofs[0].verdict else {
             panic!("{name}: {:?}", proofs[0].verdict)
         };
-        assert!(why.contains("has been killed"), "{name}: {why}");
+        assert!(why.to_string().contains("has been killed"), "{name}: {why}");
     }
 }

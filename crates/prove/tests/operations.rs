@@ -6,6 +6,7 @@ use super::steps::assert_obligations;
 use super::translation::read;
 use heardof_prove::lower::lower;
 use std::path::Path;
+use std::time::Duration;
 
 #[test]
 #[ignore = "slow"]
@@ -156,7 +157,13 @@ fn protocols_as_written_are_covered() {
             // The reader refuses this draft, which its own tests show.
         } else if let Some(file) = path.to_str().filter(|file| file.ends_with(".rs")) {
             count += 1;
-            gaps.extend(lower(&read(file)).uncovered.iter().map(|gap| format!("{file}: {gap}")));
+            gaps.extend(
+                lower(&read(file), Duration::MAX)
+                    .problem
+                    .uncovered
+                    .iter()
+                    .map(|gap| format!("{file}: {gap}")),
+            );
         }
     }
 

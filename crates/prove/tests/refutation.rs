@@ -30,7 +30,7 @@ fn case<P: Described>(name: &str) -> Case {
 /// The same without the hypotheses that are called so.
 fn case_without<P: Described>(name: &str, label: &str) -> Case {
     let machine = Native::<P>::new().expect("the variants have a text");
-    let mut problem = lower(machine.algorithm());
+    let mut problem = lower(machine.algorithm(), Duration::MAX).problem;
     problem.conditions.retain(|c| c.name == name);
     problem
         .conditions
@@ -105,8 +105,13 @@ fn the_broken_part_is_named_and_the_program_takes_the_step() {
     ];
     for (case, parts, fields, unrelated) in &cases {
         let name = format!("{} {}", case.machine.algorithm().name, case.condition.name);
-        let explanation =
-            explain(&case.problem, case.machine.algorithm(), &case.condition, &case.model);
+        let explanation = explain(
+            &case.problem,
+            case.machine.algorithm(),
+            &case.condition,
+            &case.model,
+            Duration::MAX,
+        );
         let lines =
             explanation.broken.as_ref().expect("the broken part is found").lines().join("\n");
         for part in *parts {
@@ -121,7 +126,8 @@ fn the_broken_part_is_named_and_the_program_takes_the_step() {
             case.model.n as usize + 1,
             "{name}: a heading and a row for each process"
         );
-        let replayed = replay(&case.problem, &*case.machine, &case.condition, &case.model);
+        let replayed =
+            replay(&case.problem, &*case.machine, &case.condition, &case.model, Duration::MAX);
         match case.condition.name.starts_with("initial/") {
             true => assert_eq!(replayed, Replay::Not("it shows no round".into()), "{name}"),
             false => assert_eq!(replayed, Replay::Same, "{name}"),
@@ -141,7 +147,8 @@ fn forged_messages_are_replayed() {
         case_without::<Ate<u64>>("inductive/Exchange/locked", "resilience"),
         case_without::<ByzantineBenOr>("inductive/Vote/locked", "resilience"),
     ] {
-        let replayed = replay(&case.problem, &*case.machine, &case.condition, &case.model);
+        let replayed =
+            replay(&case.problem, &*case.machine, &case.condition, &case.model, Duration::MAX);
         assert_eq!(replayed, Replay::Same, "{}", case.model.show(&case.problem.terms));
     }
 }
@@ -164,7 +171,8 @@ fn another_step_is_noticed() {
             .get_mut(&fun)
             .expect("the model speaks of it")
             .insert(vec![Element::Member(0)], Element::Number(7));
-        let replayed = replay(&case.problem, &*case.machine, &case.condition, &wrong);
+        let replayed =
+            replay(&case.problem, &*case.machine, &case.condition, &wrong, Duration::MAX);
         assert_eq!(replayed, Replay::Different(expected.into()), "{symbol}");
     }
 }

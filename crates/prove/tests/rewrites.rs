@@ -6,7 +6,7 @@ use heardof_core::Interpreted;
 use heardof_prove::certificate;
 use heardof_prove::condition::Problem;
 use heardof_prove::crosscheck::{Options, cross_check};
-use heardof_prove::lower::{lower_as_earlier, lower_within};
+use heardof_prove::lower::{Revision, lower, lower_machine};
 use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::not_tested;
@@ -33,7 +33,7 @@ fn checker() -> Option<SolverProgram> {
 /// executions, proofs must be certified, and nothing may stay unknown.
 fn holds(source: &str, only: &str, checker: &SolverProgram) -> Result<bool, String> {
     let algorithm = read_source(source);
-    let mut lowering = lower_within(&algorithm, Duration::MAX);
+    let mut lowering = lower(&algorithm, Duration::MAX);
     if let Some(gap) = lowering.problem.uncovered.first() {
         return Err(format!("not covered: {gap}"));
     }
@@ -109,6 +109,9 @@ fn a_named_process_is_one_constant_except_for_earlier_certificates() {
         problem.terms.symbols().filter(|(_, symbol)| symbol.name.starts_with("pid")).count()
     };
 
-    assert_eq!(named(&lower_within(&algorithm, Duration::MAX).problem), 2);
-    assert!(named(&lower_as_earlier(&Interpreted::new(algorithm), Duration::MAX).problem) > 20);
+    assert_eq!(named(&lower(&algorithm, Duration::MAX).problem), 2);
+    assert!(
+        named(&lower_machine(&Interpreted::new(algorithm), Duration::MAX, Revision::Of013).problem)
+            > 20
+    );
 }

@@ -4,14 +4,15 @@ use heardof_algorithms::{FloodMin, OneThirdRule};
 use heardof_core::{Described, Machine, Native};
 use heardof_prove::condition::Problem;
 use heardof_prove::lower::lower;
-use heardof_prove::prove::{Settings, Verdict, prove_each};
+use heardof_prove::prove::{Settings, Shortcuts, Verdict, prove_each};
 use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::not_tested;
 use std::sync::Mutex;
 use std::time::Duration;
 
 fn problem<P: Described>(only: &str) -> Problem {
-    let mut problem = lower(Native::<P>::new().expect("it has a text").algorithm());
+    let mut problem =
+        lower(Native::<P>::new().expect("it has a text").algorithm(), Duration::MAX).problem;
     problem.conditions.retain(|c| c.name.starts_with(only));
     problem
 }
@@ -35,8 +36,10 @@ fn problems_end_in_their_order_with_all_answers() {
             Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads };
         let (told, mut ended) = (Mutex::new(0), vec![]);
         let done = |_, _: &_| *told.lock().expect("nobody panics") += 1;
-        prove_each(&problems, &settings, &done, &mut |which, proofs| ended.push((which, proofs)))
-            .expect("the solver answers");
+        prove_each(&problems, &settings, Shortcuts::default(), &done, &mut |which, proofs| {
+            ended.push((which, proofs))
+        })
+        .expect("the solver answers");
         let mut wanted = 0;
         for (k, ((which, proofs), problem)) in ended.iter().zip(&problems).enumerate() {
             assert_eq!(*which, k);
@@ -68,9 +71,12 @@ fn a_solver_that_is_not_there_ends_the_run() {
         timeout: Duration::from_secs(1),
         threads: 2,
     };
-    let failed =
-        prove_each(&[problem::<FloodMin<u64>>("initial")], &settings, &|_, _| (), &mut |_, _| {
-            panic!("nothing can end")
-        });
+    let failed = prove_each(
+        &[problem::<FloodMin<u64>>("initial")],
+        &settings,
+        Shortcuts::default(),
+        &|_, _| (),
+        &mut |_, _| panic!("nothing can end"),
+    );
     assert!(failed.expect_err("there is no solver").to_string().contains("/nowhere/z3"));
 }

@@ -1,7 +1,7 @@
 //! What a search gives up when it may, and that this does not depend on the threads.
 
 use heardof_prove::condition::{Condition, ConditionKind, Hypothesis, Problem};
-use heardof_prove::prove::{Method, Proof, Settings, Shortcuts, Verdict, prove_each_with};
+use heardof_prove::prove::{Method, Proof, Settings, Shortcuts, Verdict, prove_each};
 use heardof_prove::smtlib;
 use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::not_tested;
@@ -43,7 +43,7 @@ fn verdicts(conditions: &[[&str; 2]], shortcuts: Shortcuts, threads: usize) -> V
         Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads },
         vec![],
     );
-    prove_each_with(&[problem], &settings, shortcuts, &|_, _| (), &mut |_, found| proofs = found)
+    prove_each(&[problem], &settings, shortcuts, &|_, _| (), &mut |_, found| proofs = found)
         .expect("the solver answers");
     let word = |proof: Proof| match &proof.verdict {
         Verdict::Proved(Method::Quantified) => "quantifiers",
@@ -56,7 +56,7 @@ fn verdicts(conditions: &[[&str; 2]], shortcuts: Shortcuts, threads: usize) -> V
 }
 
 #[test]
-fn a_refutation_ends_the_search_after_its_stage() {
+fn a_refutation_ends_the_search_from_its_stage() {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);
     }

@@ -6,7 +6,7 @@ use heardof_core::Interpreted;
 use heardof_core::ir::Algorithm;
 use heardof_prove::certificate;
 use heardof_prove::crosscheck::{Mismatch, Options, cross_check};
-use heardof_prove::lower::{lower, lower_within};
+use heardof_prove::lower::lower;
 use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::refutation::{Replay, replay};
 use heardof_prove::solver::{Choice, locate};
@@ -95,7 +95,7 @@ fn the_formulas_admit_what_the_checker_admits() {
             "p.held = Some(m.clone()); p.own = Some(p.key.sign(p.x.clone(), ctx));",
             "old.x == new.x",
         );
-        let lowering = lower_within(&algorithm, Duration::MAX);
+        let lowering = lower(&algorithm, Duration::MAX);
         assert!(
             lowering.problem.conditions.iter().all(|condition| condition.missing.is_empty()),
             "{message}"
@@ -118,7 +118,7 @@ fn the_cross_check_notices_another_quorum() {
     let with = |faults| {
         algorithm(faults, "bool", "Certificate<T>", "p.held = Some(m.clone());", "old.x == new.x")
     };
-    let lowering = lower_within(&with("Faults::Byzantine { at_most: q.f + 1 }"), Duration::MAX);
+    let lowering = lower(&with("Faults::Byzantine { at_most: q.f + 1 }"), Duration::MAX);
     let found = cross_check(&lowering, &Interpreted::new(with(BYZANTINE)), &Options::default())
         .expect_err("the quorums differ");
     assert!(
@@ -275,7 +275,7 @@ fn claims_get_their_verdicts() {
     for &(faults, statement, message, update, claim, expected) in CLAIMS {
         let row = format!("{message}: {update} {claim}");
         let algorithm = algorithm(faults, statement, message, update, claim);
-        let mut problem = lower(&algorithm);
+        let mut problem = lower(&algorithm, Duration::MAX).problem;
         problem.conditions.retain(|condition| condition.name.starts_with("property/"));
         let proofs =
             prove(&problem, &settings, &|_| ()).unwrap_or_else(|error| panic!("{row}: {error}"));
@@ -295,13 +295,13 @@ fn claims_get_their_verdicts() {
             }
             (Verdict::Refuted(model), Refuted) => {
                 assert_eq!(
-                    replay(&problem, &Interpreted::new(algorithm), condition, model),
+                    replay(&problem, &Interpreted::new(algorithm), condition, model, Duration::MAX),
                     Replay::Same,
                     "{row}"
                 );
             }
             (Verdict::Unknown(why), Unknown) => {
-                assert!(why.contains("`signatures` has no translation"), "{row}: {why}")
+                assert!(why.to_string().contains("`signatures` has no translation"), "{row}: {why}")
             }
             (verdict, _) => panic!("{row}: {verdict:?}, expected {expected:?}"),
         }

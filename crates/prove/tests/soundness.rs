@@ -172,12 +172,12 @@ fn verdicts(problem: &Problem, proofs: &[Proof]) -> Vec<(String, String)> {
         let verdict = match &proof.verdict {
             Verdict::Proved(_) => "Proved".into(),
             Verdict::Refuted(model) => format!("Refuted({})", model.n),
-            Verdict::Unknown(why) => why.clone(),
+            Verdict::Unknown(why) => why.to_string(),
         };
         (proof.name.clone(), verdict)
     });
-    let uncovered = problem.uncovered.iter().filter_map(|gap| gap.split_once(": "));
-    proved.chain(uncovered.map(|(name, why)| (name.to_string(), why.to_string()))).collect()
+    let uncovered = problem.uncovered.iter().cloned();
+    proved.chain(uncovered.map(|gap| (gap.name, gap.reason))).collect()
 }
 
 #[test]
@@ -193,7 +193,7 @@ fn every_text_has_its_verdicts() {
         Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 2 };
     for (name, right) in TEXTS {
         let algorithm = read(name);
-        let mut problem = lower(&algorithm);
+        let mut problem = lower(&algorithm, Duration::MAX).problem;
         super::steps::ignore_fast_numbers(&algorithm, &mut problem);
 
         let proofs =

@@ -6,9 +6,9 @@ use heardof_core::Interpreted;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::growth::Growth;
 use heardof_core::typed::Typed;
-use heardof_prove::condition::Problem;
+use heardof_prove::condition::{Problem, Uncovered};
 use heardof_prove::crosscheck::{Options, cross_check};
-use heardof_prove::lower::lower_within;
+use heardof_prove::lower::lower;
 use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::not_tested;
@@ -108,7 +108,7 @@ type Selection = fn(&Algorithm, &mut Problem);
 /// refuted. The formulas must cover the algorithm, allow the evaluator's steps, and allow no
 /// others.
 fn unproved(algorithm: &Algorithm, select: Selection) -> Result<Vec<(String, bool)>, String> {
-    let mut lowering = lower_within(algorithm, Duration::MAX);
+    let mut lowering = lower(algorithm, Duration::MAX);
     if let Some(gap) = lowering.problem.uncovered.first() {
         return Err(format!("not covered: {gap}"));
     }
@@ -183,8 +183,11 @@ pub fn assert_not_covered(cases: &[(&str, &str)]) {
         .position(|line| line.contains("UPDATE"))
         .expect("the source has a place for it");
     for (update, reason) in cases {
-        let problem = lower_within(&algorithm(update, "true", "true"), Duration::MAX).problem;
-        let is_it = |gap: &String| gap.contains(reason) && gap.contains(&format!("line {line},"));
+        let problem = lower(&algorithm(update, "true", "true"), Duration::MAX).problem;
+        let is_it = |gap: &Uncovered| {
+            let gap = gap.to_string();
+            gap.contains(reason) && gap.contains(&format!("line {line},"))
+        };
         assert!(problem.uncovered.iter().any(is_it), "{update}: {:?}", problem.uncovered);
         assert!(
             !problem.conditions.iter().any(|condition| condition.name.starts_with("property/")),

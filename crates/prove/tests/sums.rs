@@ -64,8 +64,8 @@ fn partial_sums_must_fit() {
 /// The names of the refuted conditions. The program takes their steps, and all others are certified.
 fn refuted(source: &str, checker: &SolverProgram) -> Vec<String> {
     let algorithm = read_source(source);
-    let problem = lower(&algorithm);
-    assert_eq!(problem.uncovered, [""; 0]);
+    let problem = lower(&algorithm, Duration::MAX).problem;
+    assert_eq!(problem.uncovered, []);
 
     let settings =
         Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(20), threads: 1 };
@@ -74,7 +74,7 @@ fn refuted(source: &str, checker: &SolverProgram) -> Vec<String> {
     let mut names = vec![];
     for (condition, proof) in problem.conditions.iter().zip(proofs) {
         if let Verdict::Refuted(model) = &proof.verdict {
-            let replayed = replay(&problem, &machine, condition, model);
+            let replayed = replay(&problem, &machine, condition, model, Duration::MAX);
             assert!(!matches!(replayed, Replay::Different(_)), "{}: {replayed:?}", proof.name);
             names.push(proof.name);
             continue;

@@ -9,6 +9,7 @@ use heardof_prove::condition::Problem;
 use heardof_prove::lower::lower;
 use heardof_test_support::by_tier;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 #[test]
 #[ignore = "slow"]
@@ -23,8 +24,8 @@ fn published_variants_are_covered() {
     assert!(wrong.len() >= 43, "{}", wrong.len());
     for algorithm in wrong {
         let asserted = with_assertions(algorithm.clone()).expect("its types fit");
-        let problem = lower(&asserted);
-        assert_eq!(problem.uncovered, Vec::<String>::new(), "{}", algorithm.name);
+        let problem = lower(&asserted, Duration::MAX).problem;
+        assert_eq!(problem.uncovered, [], "{}", algorithm.name);
         let names: BTreeSet<&str> = problem.conditions.iter().map(|c| c.name.as_str()).collect();
         assert_eq!(names.len(), problem.conditions.len(), "{}: names are unique", algorithm.name);
     }
@@ -50,7 +51,7 @@ fn mutants_are_covered() {
 
             let composed = with_contracts(&mutant.algorithm).expect("its components are supported");
             let asserted = with_assertions(composed).expect("its types fit");
-            let uncovered = lower(&asserted).uncovered;
+            let uncovered = lower(&asserted, Duration::MAX).problem.uncovered;
             gaps.extend(uncovered.into_iter().map(|gap| format!("{}: {gap}", mutant.id)));
         }
     }
@@ -70,9 +71,9 @@ fn each_occurrence_of_a_round_has_its_own_conditions() {
             *boundary = Boundary::Always;
         }
     });
-    let once = inductive(&lower(&algorithm));
+    let once = inductive(&lower(&algorithm, Duration::MAX).problem);
     algorithm.rounds.push(algorithm.rounds[0].clone());
-    let problem = lower(&algorithm);
+    let problem = lower(&algorithm, Duration::MAX).problem;
     assert_eq!(inductive(&problem), 2 * once);
     let steps: Vec<_> = problem.conditions.iter().flat_map(|condition| &condition.steps).collect();
     assert!(steps.iter().any(|step| step.name.contains("#2")));

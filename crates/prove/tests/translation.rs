@@ -41,7 +41,8 @@ fn false_claims_are_refuted() {
         ("first_coordinator", "property/Idle/occurs"),
         ("join_in_halted", "inductive/Move/in_step"),
     ] {
-        let mut problem = lower(&read(&format!("testdata/translation/{name}.rs")));
+        let mut problem =
+            lower(&read(&format!("testdata/translation/{name}.rs")), Duration::MAX).problem;
         problem.conditions.retain(|condition| condition.name == claim);
         let proofs =
             prove(&problem, &settings, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));

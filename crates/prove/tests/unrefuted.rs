@@ -57,7 +57,7 @@ fn look(next: &AtomicUsize, to: u32) {
     let proved: Vec<_> = proved.filter(|entry| is_due(&entry.machine.algorithm().state)).collect();
     while let Some(entry) = proved.get(next.fetch_add(1, Ordering::Relaxed)) {
         let modular = with_contracts(entry.machine.algorithm());
-        let problem = lower(&modular.expect("its components are supported"));
+        let problem = lower(&modular.expect("its components are supported"), Duration::MAX).problem;
         assert!(!problem.conditions.is_empty(), "{}: no conditions", entry.name);
         let (mut searched, mut given_up) = (0, vec![]);
         for condition in &problem.conditions {

@@ -91,7 +91,7 @@ fn contradictions_are_found() {
             Consistency::Satisfied(4),
         ),
     ] {
-        let found = consistency(&problem(&format!("{SYMBOLS}{text}")), &settings())
+        let found = consistency(&problem(&format!("{SYMBOLS}{text}")), &settings(), &|_, _| ())
             .expect("the solver answers");
         assert_eq!(found, [expected], "{what}");
     }
@@ -104,8 +104,9 @@ fn a_liveness_predicate_that_nothing_satisfies_is_vacuous() {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);
     }
-    let problem = lower(&describe::<OtrVacuous<u64>>().expect("it has a text"));
-    let found = consistency(&problem, &settings()).expect("the solver answers");
+    let problem =
+        lower(&describe::<OtrVacuous<u64>>().expect("it has a text"), Duration::MAX).problem;
+    let found = consistency(&problem, &settings(), &|_, _| ()).expect("the solver answers");
     let vacuous: Vec<&str> = problem
         .conditions
         .iter()
@@ -133,8 +134,8 @@ fn a_safety_predicate_that_nothing_satisfies_is_vacuous() {
     let text = include_bytes!("../../../testdata/soundness/v1_contradictory.rs");
     let reading = heardof_reader::read(Path::new("v1.rs"), &|_: &Path| Ok(text.to_vec()), "")
         .expect("the text is read");
-    let problem = lower(&reading.algorithms[0].algorithm);
-    let found = consistency(&problem, &settings()).expect("the solver answers");
+    let problem = lower(&reading.algorithms[0].algorithm, Duration::MAX).problem;
+    let found = consistency(&problem, &settings(), &|_, _| ()).expect("the solver answers");
     let named = problem
         .conditions
         .iter()
@@ -157,8 +158,8 @@ fn nothing_in_the_catalogue_is_vacuous() {
     }
     let registry = heardof_catalogue::registry();
     for entry in registry.right() {
-        let problem = lower(entry.machine.algorithm());
-        let found = consistency(&problem, &settings()).expect("the solver answers");
+        let problem = lower(entry.machine.algorithm(), Duration::MAX).problem;
+        let found = consistency(&problem, &settings(), &|_, _| ()).expect("the solver answers");
         for (condition, answer) in problem.conditions.iter().zip(&found) {
             assert!(
                 matches!(answer, Consistency::Satisfied(_)),

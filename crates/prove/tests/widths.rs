@@ -119,8 +119,8 @@ fn is_stuck(algorithm: &Algorithm, x: &str) -> bool {
 /// defined: `+` is proved, `-` has a counterexample, which the program confirms.
 fn outcomes<P: Described>() -> String {
     let machine = Native::<P>::new().expect("a description");
-    let mut problem = lower(machine.algorithm());
-    assert_eq!(problem.uncovered, Vec::<String>::new());
+    let mut problem = lower(machine.algorithm(), Duration::MAX).problem;
+    assert_eq!(problem.uncovered, []);
     problem
         .conditions
         .retain(|c| c.name.starts_with("defined/Change/") || c.name.starts_with("inductive/"));
@@ -133,7 +133,7 @@ fn outcomes<P: Described>() -> String {
             Verdict::Proved(_) => format!("{what} +"),
             Verdict::Refuted(model) if what == "never" => {
                 assert_eq!(
-                    replay(&problem, &machine, condition, model),
+                    replay(&problem, &machine, condition, model, Duration::MAX),
                     Replay::Same,
                     "{}",
                     model.show(&problem.terms)
@@ -141,7 +141,8 @@ fn outcomes<P: Described>() -> String {
                 format!("{what} -")
             }
             Verdict::Refuted(model) => {
-                let x = &explain(&problem, machine.algorithm(), condition, model).table[1][1];
+                let x = &explain(&problem, machine.algorithm(), condition, model, Duration::MAX)
+                    .table[1][1];
                 assert!(is_stuck(machine.algorithm(), x), "{} with {x}", condition.name);
                 format!("{what} -")
             }
@@ -215,11 +216,14 @@ fn numbers_that_are_too_large_have_no_formula() {
             doc,
             function,
         });
-        let uncovered = lower(&algorithm).uncovered;
+        let uncovered = lower(&algorithm, Duration::MAX).problem.uncovered;
         match expected {
-            None => assert_eq!(uncovered, Vec::<String>::new(), "{text}"),
+            None => assert_eq!(uncovered, [], "{text}"),
             Some(why) => {
-                assert!(uncovered.iter().any(|gap| gap.contains(why)), "{text}: {uncovered:?}")
+                assert!(
+                    uncovered.iter().any(|gap| gap.to_string().contains(why)),
+                    "{text}: {uncovered:?}"
+                )
             }
         }
     }

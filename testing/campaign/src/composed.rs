@@ -9,12 +9,12 @@ mod source;
 
 use crate::dice::Dice;
 use crate::reading::read;
-use heardof_check::{CheckError, Monitor, Options, Violation, assess};
+use heardof_check::{CheckError, Monitor, Options, Violation, ViolationKind, assess};
 use heardof_core::Interpreted;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::components::{Component, with_contracts};
 use heardof_prove::condition::Problem;
-use heardof_prove::lower::{Lowering, lower_within};
+use heardof_prove::lower::{Lowering, lower};
 use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::solver::{Choice, locate};
 use heardof_prove::{canonical, crosscheck};
@@ -159,10 +159,10 @@ impl Composer {
         &mut self,
         algorithm: &Algorithm,
     ) -> Result<(Lowering, Vec<String>), Failure> {
-        let lowering = lower_within(algorithm, Duration::MAX);
+        let lowering = lower(algorithm, Duration::MAX);
         let problem = &lowering.problem;
         if !problem.uncovered.is_empty() {
-            let gaps = problem.uncovered.clone();
+            let gaps = problem.uncovered.iter().map(ToString::to_string).collect();
             return Ok((lowering, gaps));
         }
 
@@ -192,5 +192,5 @@ fn violations(algorithm: Algorithm) -> Result<Vec<Violation>, CheckError> {
     };
     let assessment = assess(&Interpreted::new(algorithm), &options, Monitor::default())?;
     let found = assessment.report.violations.into_iter();
-    Ok(found.filter(|violation| violation.kind != "vacuous").collect())
+    Ok(found.filter(|violation| violation.kind != ViolationKind::Vacuous).collect())
 }

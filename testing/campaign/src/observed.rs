@@ -18,7 +18,7 @@ use heardof_check::{Assessment, Monitor, Options, Report, Status, assess};
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::extended;
 use heardof_core::{Interpreted, Machine, Pid, Sort};
-use heardof_prove::lower::lower_machine;
+use heardof_prove::lower::{Revision, lower_machine};
 use heardof_prove::prove::{Settings, Verdict, prove};
 use observer::{N, Observation, Observer, STUCK};
 use std::collections::BTreeMap;
@@ -151,7 +151,7 @@ fn compare_proofs(
 
     let extension = extended(algorithm).map_err(|error| error.to_string())?;
     let machine = Interpreted::new(extension.unwrap_or_else(|| algorithm.clone()));
-    let lowering = lower_machine(&machine, Duration::MAX);
+    let lowering = lower_machine(&machine, Duration::MAX, Revision::Current);
     if let Some(gap) = lowering.problem.uncovered.first() {
         return Err(format!("not covered: {gap}"));
     }

@@ -12,7 +12,7 @@ use crate::panics::guarded;
 use crate::reading::read;
 use crate::synthesize::{Profile, synthesize};
 use heardof_check::run::assess_without_renamed_ids;
-use heardof_check::{CheckError, Monitor, Options, Report, check};
+use heardof_check::{CheckError, Monitor, Options, Report, ViolationKind, check};
 use heardof_core::{Machine, Program, Sort};
 use std::collections::BTreeMap;
 
@@ -90,8 +90,9 @@ pub fn compare(source: &str) -> Result<Compared, String> {
             })?;
         }
         // The successors that were generated before a step got stuck depend on their order.
-        let is_stuck =
-            |report: &Report| report.violations.iter().any(|violation| violation.kind == "stuck");
+        let is_stuck = |report: &Report| {
+            report.violations.iter().any(|violation| violation.kind == ViolationKind::Stuck)
+        };
         if is_stuck(&reduced) && is_stuck(&plain) {
             break;
         }
@@ -126,7 +127,7 @@ pub(crate) fn is_one_failure(
     match (a, b) {
         (Err(CheckError::Stuck { .. }), Ok(report))
         | (Ok(report), Err(CheckError::Stuck { .. })) => {
-            report.violations.iter().any(|violation| violation.kind == "stuck")
+            report.violations.iter().any(|violation| violation.kind == ViolationKind::Stuck)
         }
         _ => false,
     }
@@ -136,12 +137,12 @@ pub(crate) fn is_one_failure(
 /// shortest one.
 fn lengths(report: &Report) -> BTreeMap<(&str, &str), Option<usize>> {
     let rounds = |v: &heardof_check::Violation| {
-        ["property", "invariant", "lemma"].contains(&v.kind).then_some(v.run.rounds.len())
+        ["property", "invariant", "lemma"].contains(&v.kind.word()).then_some(v.run.rounds.len())
     };
     report
         .violations
         .iter()
-        .map(|violation| ((violation.property.as_str(), violation.kind), rounds(violation)))
+        .map(|violation| ((violation.property.as_str(), violation.kind.word()), rounds(violation)))
         .collect()
 }
 

@@ -16,7 +16,9 @@ pub use source::source;
 use crate::panics::guarded;
 use crate::reading::read;
 use heardof_check::run::assess_without_renamed_ids;
-use heardof_check::{Assessment, CheckError, Monitor, Options, Report, Status, assess};
+use heardof_check::{
+    Assessment, CheckError, Monitor, Options, Report, Status, ViolationKind, assess,
+};
 use heardof_core::Program;
 use std::collections::BTreeMap;
 
@@ -102,7 +104,7 @@ fn compare_size(
     }
 
     let violates = |kinds: &[&str]| {
-        renamed.report.violations.iter().any(|violation| kinds.contains(&violation.kind))
+        renamed.report.violations.iter().any(|violation| kinds.contains(&violation.kind.word()))
     };
     compared.n = n;
     compared.is_reduced |= fewest < states;
@@ -146,7 +148,9 @@ fn verdicts(checked: &Checked) -> BTreeMap<&str, (Status, Option<usize>)> {
 
     let is_shortest = |name: &str| {
         let mut violations = checked.report.violations.iter();
-        !violations.any(|violation| violation.property == name && violation.kind == "liveness")
+        !violations.any(|violation| {
+            violation.property == name && violation.kind == ViolationKind::Liveness
+        })
     };
     let rounds = |name: &str| {
         let own = runs(checked).filter(|(other, _)| *other == name && is_shortest(name));

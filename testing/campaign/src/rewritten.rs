@@ -251,10 +251,10 @@ fn proved(
     settings: &Settings,
     original_name: &dyn Fn(&str) -> String,
 ) -> Verdict {
-    let problem = lower(algorithm);
+    let problem = lower(algorithm, Duration::MAX).problem;
     // A function that is not covered may be missing from the hypotheses of other claims, so their
     // answers say little.
-    if problem.uncovered.iter().any(|gap| !gap.starts_with("liveness/")) {
+    if problem.uncovered.iter().any(|gap| !gap.name.starts_with("liveness/")) {
         return Verdict::Answers([("coverage".to_string(), Answer::NotCovered)].into());
     }
     let proofs = match prove(&problem, settings, &|_| ()) {

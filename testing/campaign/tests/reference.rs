@@ -460,8 +460,12 @@ fn the_operations_without_a_formula_are_marked() {
     let mut findings = vec![];
     for (title, owners, derived_owners) in SECTIONS {
         for (row, entry) in rows(owners, derived_owners).into_iter().zip(entries(&page, title)) {
-            let is_covered = read(&sample(row))
-                .map(|algorithm| heardof_prove::lower::lower(&algorithm).uncovered.is_empty());
+            let is_covered = read(&sample(row)).map(|algorithm| {
+                heardof_prove::lower::lower(&algorithm, std::time::Duration::MAX)
+                    .problem
+                    .uncovered
+                    .is_empty()
+            });
             if is_covered != Ok(entry.has_formula) {
                 findings
                     .push(format!("{title}: does `{}` have a formula: {is_covered:?}", row.name));

@@ -3,11 +3,11 @@
 //! Each was written without regard to the prover. What a proof adds follows the line [`PROOF`].
 
 use crate::files::{folder, run};
-use heardof_check::mutants::{Judgement, generate, judge_goals};
+use heardof_check::mutants::{Judgement, generate, goal_options, judge_goals};
 use heardof_prove::canonical;
 use heardof_prove::condition::Problem;
 use heardof_prove::lower::lower;
-use heardof_prove::prove::{Settings, Shortcuts, Verdict, prove_each_with};
+use heardof_prove::prove::{Settings, Shortcuts, Verdict, prove_each};
 use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::{by_tier, not_tested, twins};
 use serde_json::Value;
@@ -95,7 +95,7 @@ fn obstacle(problem: Problem) -> Option<String> {
     let mut shortcuts = Shortcuts::default();
     shortcuts.stop_at_refutation = true;
     let mut proofs = vec![];
-    prove_each_with(&[problem], &settings, shortcuts, &|_, _| (), &mut |_, found| proofs = found)
+    prove_each(&[problem], &settings, shortcuts, &|_, _| (), &mut |_, found| proofs = found)
         .expect("the solver runs");
 
     if let Some(proof) = proofs.iter().find(|proof| matches!(proof.verdict, Verdict::Refuted(_))) {
@@ -149,19 +149,20 @@ fn killed_mutants_are_not_proved() {
     for &(name, n, phases) in MUTANTS {
         let reading = heardof_reader::read("p.rs".as_ref(), &|_| Ok(source(name).into()), PROBLEMS);
         let original = reading.expect("the file is read").algorithms.remove(0).algorithm;
-        let Problem { terms, conditions, .. } = lower(&original);
+        let Problem { terms, conditions, .. } = lower(&original, Duration::MAX).problem;
         let known: Vec<_> = conditions.iter().map(|c| canonical::text(&terms, c)).collect();
 
         // The mutants of `init` come first, and test the least.
         let killed = generate(&original).into_iter().rev().filter(|mutant| {
-            matches!(judge_goals(&mutant.algorithm, n, Some(phases)), Judgement::Killed { .. })
+            let options = goal_options(&mutant.algorithm, n, Some(phases));
+            matches!(judge_goals(&mutant.algorithm, &options), Judgement::Killed { .. })
         });
         let killed: Vec<_> = killed.take(sample).collect();
         assert!(killed.len() >= SAMPLE, "{name}: too few mutants are killed");
 
         for mutant in killed {
             // The conditions of the original are valid, so one of the others has to fail.
-            let mut problem = lower(&mutant.algorithm);
+            let mut problem = lower(&mutant.algorithm, Duration::MAX).problem;
             problem.conditions.retain(|c| !known.contains(&canonical::text(&problem.terms, c)));
             match obstacle(problem) {
                 Some(obstacle) => println!("{name}, {}: {obstacle}", mutant.id),

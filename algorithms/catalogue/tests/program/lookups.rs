@@ -48,6 +48,7 @@ fn no_program_of_a_download_runs() {
         "python3",
         "target/solver/bin/z3",
         "cache/heardof/z3-solver-4.13.4.0/bin/z3",
+        ".cache/heardof/z3-solver-4.13.4.0/bin/z3",
     ] {
         let path = here.join(program);
         fs::create_dir_all(path.with_file_name("")).unwrap();
@@ -59,8 +60,8 @@ fn no_program_of_a_download_runs() {
     // It looks for z3 and for rustc, and finds no rustc.
     let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
     command.args(["check", "a.rs", "-n", "1", "--rustc"]).current_dir(&here).env_clear();
-    let output =
-        command.envs(REPEATABLE).env("PATH", ".").env("XDG_CACHE_HOME", "cache").output().unwrap();
+    command.envs(REPEATABLE).envs([("PATH", "."), ("HOME", "."), ("XDG_CACHE_HOME", "cache")]);
+    let output = command.output().unwrap();
 
     assert!(String::from_utf8_lossy(&output.stderr).contains("--rustc: a.rs"), "{output:?}");
     assert_eq!(fs::read_to_string(mark).ok(), None);

@@ -6,12 +6,13 @@ use heardof_prove::lower::lower;
 use heardof_prove::name::Name;
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
 const PROBLEMS: &str = include_str!("../../../../crates/language/src/problems.rs");
 
 /// Returns how many names the algorithm has.
 fn assert_names(algorithm: &Algorithm) -> usize {
-    let conditions = lower(algorithm).conditions;
+    let conditions = lower(algorithm, Duration::MAX).problem.conditions;
     for condition in &conditions {
         let printed = Name::parse(&condition.name).map(|name| name.to_string());
         assert_eq!(printed.as_ref(), Some(&condition.name), "{}", algorithm.name);

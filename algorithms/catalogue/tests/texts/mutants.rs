@@ -3,7 +3,7 @@
 
 use heardof_catalogue::registry;
 use heardof_check::mutants::{
-    Judgement, Matrix, MatrixOptions, Reasons, generate, judge_goals, run_matrix,
+    Judgement, Matrix, MatrixOptions, Reasons, generate, goal_options, judge_goals, run_matrix,
 };
 use heardof_core::ir::Algorithm;
 use std::collections::BTreeSet;
@@ -74,7 +74,9 @@ fn algorithm(name: &str) -> Algorithm {
 fn matrix(name: &str, n: RangeInclusive<usize>, only: Option<&str>, every_n: bool) -> Matrix {
     let options =
         MatrixOptions { n, only: only.map(String::from), every_n, threads: 2, progress: None };
-    run_matrix(&algorithm(name), &options, &|mutant, n| judge_goals(mutant, n, None))
+    run_matrix(&algorithm(name), &options, &|mutant, n| {
+        judge_goals(mutant, &goal_options(mutant, n, None))
+    })
 }
 
 #[test]
@@ -141,7 +143,7 @@ fn some_die_later() {
         let mutants = generate(&algorithm(name));
         let mutant =
             mutants.iter().find(|m| m.id == id).unwrap_or_else(|| panic!("{name}: no {id}"));
-        let judgement = judge_goals(&mutant.algorithm, n, None);
+        let judgement = judge_goals(&mutant.algorithm, &goal_options(&mutant.algorithm, n, None));
         assert!(
             matches!(judgement, Judgement::Killed { .. }),
             "{name}: {id} at n = {n}: {judgement:?}"

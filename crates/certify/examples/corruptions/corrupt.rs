@@ -6,18 +6,18 @@
 
 use super::support::{Sexp, read, write};
 use heardof_certify::{Rejected, SolverProgram, check_condition};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 
-/// Chance, the same from the same seed: splitmix64.
-pub struct Chance(pub u64);
+/// Random choices, the same from the same seed.
+pub struct Chance(SplitMix64);
 
 impl Chance {
+    pub fn new(seed: u64) -> Chance {
+        Chance(SplitMix64::seed_from_u64(seed))
+    }
     fn below(&mut self, bound: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        // The remainder is below the bound.
-        ((z ^ (z >> 31)) % bound as u64) as usize
+        (self.0.next_u64() % bound as u64) as usize
     }
     pub fn of<'a, T>(&mut self, list: &'a [T]) -> Option<&'a T> {
         if list.is_empty() { None } else { list.get(self.below(list.len())) }

@@ -65,7 +65,7 @@ fn run() -> Result<bool, String> {
         heardof_certify::check(&write(lines), &z3)
             .map_err(|why| format!("{name} is rejected before any corruption: {why}"))?;
     }
-    let mut chance = Chance(seed);
+    let mut chance = Chance::new(seed);
     let mut tally: BTreeMap<&str, [u64; 2]> = BTreeMap::new();
     let (mut reasons, mut counted, mut wrong) = (BTreeMap::<String, u64>::new(), 0, false);
     for kind in KINDS.iter().cycle() {

@@ -12,7 +12,6 @@ use heardof_core::{Datum, Phase, Pid};
 
 /// The causes of all steps of a round.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct RoundCauses {
     /// The coordinator of the phase.
     pub coordinator: Pid,
@@ -22,7 +21,6 @@ pub struct RoundCauses {
 
 /// What decides the next state of one process.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
 pub struct Causes {
     /// If the state changes: received messages that lead to the same state without the others. Each
     /// is needed among these or in the whole mailbox, or offers another choice. If the state stays:
@@ -49,7 +47,6 @@ pub struct Causes {
 
 /// A message to a process.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Message {
     /// The sender.
     pub from: Pid,
@@ -92,8 +89,7 @@ impl Counterexample {
     }
 
     /// What makes the active process `p` reach a state that `is_wanted` in the round with index `k`,
-    /// as its real state is. The run has to replay on this very `machine`. **No stable API.**
-    #[doc(hidden)]
+    /// as its real state is. The run has to replay on this very `machine`.
     pub fn causes_of(
         &self,
         machine: &dyn Machine,

@@ -15,9 +15,10 @@ use crate::judge::Judge;
 use crate::limits::{MAX_SUCCESSORS, Signals, multisets, too_many};
 use crate::live::at_end;
 use crate::options::CheckError;
-use crate::run::{Violation, rules, stages, too_large};
+use crate::run::{rules, stages, too_large};
 use crate::step::{Setting, Stepper, StuckAt};
 use crate::text::Facts;
+use crate::violation::{Violation, ViolationKind};
 use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Stuck};
@@ -588,7 +589,7 @@ impl Search<'_, '_> {
                 .map_err(stuck("a step"))?;
             run.rounds.extend(found.map(|c| c.round));
         }
-        self.violations.push(Violation { property, kind: "induction", explanation, run });
+        self.violations.push(Violation::new(property, ViolationKind::Induction, explanation, run));
         Ok(())
     }
 }

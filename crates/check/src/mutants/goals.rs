@@ -11,7 +11,7 @@
 use super::{Judgement, KillKind};
 use crate::run::role_sizes;
 use crate::text::Facts;
-use crate::{CheckError, Options, check};
+use crate::{CheckError, Options, ViolationKind, check};
 use heardof_core::Machine;
 use heardof_core::Sort;
 use heardof_core::ir::Algorithm;
@@ -55,13 +55,8 @@ fn default_phases(a: &Algorithm, n: usize) -> Option<usize> {
     (a.rounds.len() > 1).then_some(if n <= 3 { 3 } else { 2 })
 }
 
-/// How a mutant fares at one n, with two values; `phases` as in [`Options`], by default three for n
-/// up to 3 and two beyond.
-pub fn judge_goals(mutant: &Algorithm, n: usize, phases: Option<usize>) -> Judgement {
-    judge_with(mutant, &goal_options(mutant, n, phases))
-}
-
-/// The options of [`judge_goals`].
+/// The options of [`judge_goals`] at one n, with two values. `phases` is by default three for n up
+/// to 3, and two beyond.
 pub fn goal_options(a: &Algorithm, n: usize, phases: Option<usize>) -> Options {
     Options {
         n: Some(n..=n),
@@ -73,14 +68,14 @@ pub fn goal_options(a: &Algorithm, n: usize, phases: Option<usize>) -> Options {
     }
 }
 
-/// As [`judge_goals`], with [`goal_options`] that the caller has changed.
-pub fn judge_with(mutant: &Algorithm, options: &Options) -> Judgement {
+/// How a mutant fares within `options`, which derive from [`goal_options`].
+pub fn judge_goals(mutant: &Algorithm, options: &Options) -> Judgement {
     match check(&Interpreted::new(mutant.clone()), options, &|_| {}) {
-        Ok(report) => match report.violations.iter().find(|v| v.kind != "vacuous") {
+        Ok(report) => match report.violations.iter().find(|v| v.kind != ViolationKind::Vacuous) {
             Some(v) => {
                 let kind = match v.kind {
-                    "stuck" => KillKind::Stuck,
-                    "liveness" => KillKind::Liveness,
+                    ViolationKind::Stuck => KillKind::Stuck,
+                    ViolationKind::Liveness => KillKind::Liveness,
                     _ => KillKind::Safety,
                 };
                 Judgement::Killed { by: v.property.clone(), kind }

@@ -10,6 +10,7 @@ use crate::requirement::{Coverage, Reason};
 use crate::scope::counted;
 use crate::step::distinct;
 use crate::text::{Asymmetry, Facts};
+use crate::violation::ViolationKind;
 use heardof_core::Set;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, SpecKind};
@@ -89,12 +90,7 @@ pub(super) fn assemble(
         coverage.doubt_all(a, |_| true, Reason::OtherViolation);
         if report.violations.is_empty() {
             let explanation = format!("{why}, with n = {}", size.n);
-            report.violations.push(Violation {
-                property: names,
-                kind: "vacuous",
-                explanation,
-                run: no_run(size),
-            });
+            report.violations.push(vacuous(names, explanation, size));
         }
     }
     report.violations = smallest_of_each(report.violations);
@@ -207,31 +203,23 @@ fn notes_without_runs(a: &Algorithm, rows: &[Outcome]) -> Vec<String> {
 }
 
 /// What no run of some size satisfies, so that nothing is said of them: the names, and why.
-fn never_admitted(a: &Algorithm, row: &Outcome) -> Option<(String, String)> {
+fn never_admitted(a: &Algorithm, row: &Outcome) -> Option<(Vec<String>, String)> {
     let names = |kind: SpecKind| {
-        a.specs
-            .iter()
-            .filter(|s| s.kind == kind)
-            .map(|s| s.name.clone())
-            .collect::<Vec<_>>()
-            .join(", ")
+        a.specs.iter().filter(|s| s.kind == kind).map(|s| s.name.clone()).collect::<Vec<_>>()
     };
     if row.figures.configurations == 0 {
         let names = Some(names(SpecKind::Initial)).filter(|names| !names.is_empty())?;
-        return Some((
-            names.clone(),
-            format!("no inputs satisfy `{names}`, so no run was checked"),
-        ));
+        let why = format!("no inputs satisfy `{}`, so no run was checked", names.join(", "));
+        return Some((names, why));
     }
     let round = a.rounds.get((row.due & !row.admitted).trailing_zeros() as usize)?;
     let names = names(SpecKind::Safety);
-    Some((
-        names.clone(),
-        format!(
-            "no heard-of sets satisfy `{names}` in {}, so no state after that round was checked",
-            round.name
-        ),
-    ))
+    let why = format!(
+        "no heard-of sets satisfy `{}` in {}, so no state after that round was checked",
+        names.join(", "),
+        round.name
+    );
+    Some((names, why))
 }
 
 fn vacuous_violation(a: &Algorithm, size: &Figures) -> Violation {
@@ -246,7 +234,14 @@ fn vacuous_violation(a: &Algorithm, size: &Figures) -> Violation {
         names.join(", "),
         size.n
     );
-    Violation { property: names.join(", "), kind: "vacuous", explanation, run: no_run(size) }
+    vacuous(names, explanation, size)
+}
+
+/// The violation of assumptions that nothing of this size satisfies.
+fn vacuous(unsatisfied: Vec<String>, explanation: String, size: &Figures) -> Violation {
+    let property = unsatisfied.join(", ");
+    let plain = Violation::new(property, ViolationKind::Vacuous, explanation, no_run(size));
+    Violation { unsatisfied, ..plain }
 }
 
 /// A violation that no run shows.

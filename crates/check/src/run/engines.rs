@@ -1,4 +1,4 @@
-//! Checks with a given engine, for tests of the diagrams. **No stable API.**
+//! Checks with a given engine, for tests of the diagrams.
 //!
 //! Example: [`compare_layers`] finds a state that the diagrams miss, also if no claim fails in it.
 
@@ -52,7 +52,6 @@ pub fn without_claims_for_rows(machine: &Interpreted) -> Algorithm {
 
 /// A layer in which the engines differ.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Difference {
     /// The parameters of the system.
     pub parameters: Datum,

@@ -21,7 +21,6 @@ use heardof_core::system::SystemData;
 
 /// How a search visits states.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Method {
     /// Every state, breadth first.
     Exhaustive,
@@ -31,7 +30,6 @@ pub enum Method {
 
 /// What [`search_from`] found.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Onward {
     /// The first violation. Its run starts in the given state, and has no inputs.
     pub violation: Option<Violation>,
@@ -43,25 +41,13 @@ pub struct Onward {
 /// first. It evaluates properties, invariants and lemmas, but not liveness. Of the `options` it
 /// reads the values and the limit on states. If the coordinator is arbitrary, `machine` is that of
 /// [`scheduled`](crate::coordinators::scheduled), and the search keeps the schedule in the
-/// parameters of `state`.
+/// parameters of `state`. The history of a `Linearizable` algorithm is judged only if `earlier` has
+/// the calls of each round so far.
 ///
 /// # Errors
 /// As [`assess`](super::assess). An interrupt or a limit ends the search with
 /// [`CheckError::TooLarge`].
 pub fn search_from(
-    machine: &dyn Machine,
-    state: &SystemData,
-    how: (Method, usize),
-    options: &Options,
-    monitor: Monitor<'_>,
-) -> Result<Onward, CheckError> {
-    search_after(machine, (&[], state), how, options, monitor)
-}
-
-/// The same after the `earlier` calls of a run. The history of a `Linearizable` algorithm is judged
-/// only if there are those of each round so far. **No stable API.**
-#[doc(hidden)]
-pub fn search_after(
     machine: &dyn Machine,
     (earlier, state): (&[Vec<Calls>], &SystemData),
     (method, phases): (Method, usize),

@@ -18,10 +18,8 @@ mod pool;
 pub(super) mod probes;
 mod sampler;
 mod schedule;
-#[doc(hidden)]
 pub mod survey;
 mod track;
-#[doc(hidden)]
 pub mod trial;
 mod walks;
 mod weights;
@@ -30,7 +28,7 @@ use super::assemble::engine_note;
 use super::batch::Batch;
 use super::{LeftOut, Monitor, Report, Sweep, assessment, facts, smallest_of_each};
 use crate::coordinators::explored_machine;
-use crate::limits::{Cause, Incomplete, Limit, Signals};
+use crate::limits::{Cause, Incomplete, Limit};
 use crate::options::{CheckError, Options};
 use crate::requirement::{Assessment, Reason, Requirement, Status};
 use crate::scope::{Scope, counted};
@@ -115,9 +113,7 @@ impl<'a> Search<'a> {
     pub fn with_samplers(self, threads: usize) -> Self {
         Search { samplers: threads.max(1), ..self }
     }
-    /// Runs the samples on an equal machine, which can so tell their calls from the others. **No
-    /// stable API.**
-    #[doc(hidden)]
+    /// Runs the samples on an equal machine, which can so tell their calls from the others.
     #[must_use]
     pub fn sampling_on(self, machine: &'a dyn Machine) -> Self {
         Search { sampled: Some(machine), ..self }
@@ -137,10 +133,8 @@ impl<'a> Search<'a> {
 
 /// News of a running search.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Event {
     /// An exhaustive check found no violation.
-    #[non_exhaustive]
     Finished {
         /// Its bounds.
         scope: Scope,
@@ -150,7 +144,6 @@ pub enum Event {
         spent: Duration,
     },
     /// An exhaustive check of safety alone found no violation: see [`Searched::safety`].
-    #[non_exhaustive]
     FinishedSafety {
         /// Its bounds.
         scope: Scope,
@@ -160,7 +153,6 @@ pub enum Event {
         spent: Duration,
     },
     /// Random walks, or runs with few deviations, begin.
-    #[non_exhaustive]
     Walking {
         /// The number of processes.
         n: usize,
@@ -171,7 +163,6 @@ pub enum Event {
 
 /// The result of a search.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Searched {
     /// The deepest exhaustive check of each size, and the violations of all checks and walks.
     pub assessment: Assessment<Report>,
@@ -195,7 +186,6 @@ pub struct Searched {
 
 /// The random walks of one size.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Walked {
     /// The number of processes.
     pub n: usize,
@@ -207,7 +197,6 @@ pub struct Walked {
 
 /// What found a violation, and so what shows it again.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Origin {
     /// A check of the size of the violation.
     Bounds {
@@ -219,7 +208,6 @@ pub enum Origin {
     /// A random walk.
     Walk,
     /// A check of the size of the violation without liveness.
-    #[non_exhaustive]
     Safety {
         /// Its [`Options::phases`].
         phases: Option<usize>,
@@ -232,7 +220,6 @@ pub enum Origin {
 
 /// Why a search ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum End {
     /// It found a violation.
     Violation,
@@ -268,8 +255,7 @@ pub fn search(
     let facts = facts(machine, options);
     let text = Interpreted::of(machine);
     let options = &Options { hurry: false, ..options.clone() };
-    let batch =
-        Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });
+    let batch = Batch::new(machine, &text, &facts, options, monitor.signals);
     search_batch(batch, search, monitor)
 }
 
@@ -328,8 +314,6 @@ fn add_sampled_witnesses(schedule: &Schedule<'_>, requirements: &mut [Requiremen
 }
 
 /// Whether a check of `machine` covers only a number of phases, so that a search can get deeper.
-/// **No stable API.**
-#[doc(hidden)]
 pub fn can_deepen(machine: &dyn Machine) -> bool {
     Facts::of_program(machine.typed_program()).uses_round
 }

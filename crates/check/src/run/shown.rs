@@ -1,7 +1,7 @@
 //! Violations as runs that a person can follow.
 
 use super::lasso::{Lasso, lasso};
-use super::{Violation, too_large};
+use super::too_large;
 use crate::counterexample::{Counterexample, PanicCauses, Round};
 use crate::error::is_panic;
 use crate::explore::{Broken, Explored, Found};
@@ -12,6 +12,7 @@ use crate::live::{Failed, Failure, Phases};
 use crate::options::CheckError;
 use crate::predicate::set_of;
 use crate::step::Stepper;
+use crate::violation::{Violation, ViolationKind};
 use crate::waiting::Waiting;
 use heardof_core::history::Calls;
 use heardof_core::ir::adversary::{Extension, overwritten};
@@ -207,18 +208,18 @@ pub(super) fn show_good_rounds(
 /// The violation of the termination `spec` by a run whose loop begins with the round `first`.
 pub(super) fn endless(a: &Algorithm, spec: usize, run: Counterexample, first: usize) -> Violation {
     let property = a.specs[spec].name.clone();
-    let explanation =
-        format!("after any number of good phases, `{property}` need not hold{LOOP}{first}");
-    Violation { property, kind: "liveness", explanation, run }
+    let explanation = format!(
+        "after any number of good phases, `{property}` need not hold; the run repeats \
+         for ever from round {first}"
+    );
+    Violation {
+        loop_start: Some(first),
+        ..Violation::new(property, ViolationKind::Liveness, explanation, run)
+    }
 }
 
-/// What introduces the first round of a loop in [`Violation::explanation`]. `Violation` is frozen
-/// and has no field for it.
-const LOOP: &str = "; the run repeats for ever from round ";
-
 impl Violation {
-    /// The violation of a property of states after the acts of `run`. **No stable API.**
-    #[doc(hidden)]
+    /// The violation of a property of states after the acts of `run`.
     pub fn of_run(machine: &dyn Machine, property: &str, run: &Run) -> Option<Violation> {
         let start = run.states.first()?;
         let mut rounds = vec![];
@@ -257,7 +258,7 @@ impl Violation {
             stuck: None,
         };
         let explanation = format!("`{property}` does not hold");
-        Some(Violation { property: property.into(), kind: "property", explanation, run })
+        Some(Violation::new(property.into(), ViolationKind::Property, explanation, run))
     }
 
     /// The violation that the guided sampler has found in `run`.
@@ -270,16 +271,10 @@ impl Violation {
                 let round = run.rounds.len();
                 let explanation = format!("{process} has no next state in round {round}: {why}");
                 run.stuck = Some((process, why));
-                ("stuck".into(), "stuck", explanation)
+                ("stuck".into(), ViolationKind::Stuck, explanation)
             }
         };
-        Some(Violation { property, kind, explanation, run })
-    }
-
-    /// The first round of the loop, if the run never terminates: the states after the last round
-    /// are those before this one.
-    pub fn loop_start(&self) -> Option<usize> {
-        self.explanation.rsplit_once(LOOP)?.1.parse().ok()
+        Some(Violation::new(property, kind, explanation, run))
     }
 }
 
@@ -342,10 +337,10 @@ pub(super) fn show_found(
                 next_number(stepper, &run)
             );
             run.stuck = Some((process, why));
-            ("stuck".into(), "stuck", explanation)
+            ("stuck".into(), ViolationKind::Stuck, explanation)
         }
     };
-    Ok(Violation { property, kind, explanation, run })
+    Ok(Violation::new(property, kind, explanation, run))
 }
 
 /// The name, the kind and the explanation of a claim that is false at the end of `run`, or panics.
@@ -354,7 +349,7 @@ fn broken_claim(
     index: usize,
     panic: Option<Stuck>,
     run: &Counterexample,
-) -> (String, &'static str, String) {
+) -> (String, ViolationKind, String) {
     let spec = &machine.algorithm().specs[index];
     let name = spec.name.clone();
     let is_step = spec.speaks == Speaks::Step;
@@ -362,7 +357,7 @@ fn broken_claim(
     if let Some(why) = panic {
         let place = if is_step { "for the last step" } else { "at the end" };
         let explanation = format!("`{name}` has no result {place}: {why}");
-        return (name, "stuck", explanation);
+        return (name, ViolationKind::Stuck, explanation);
     }
 
     if machine.algorithm().linearizable() == Some(index) {
@@ -375,13 +370,13 @@ fn broken_claim(
             }
             None => "no order of the clients' operations explains their answers".into(),
         };
-        return (name, "property", explanation);
+        return (name, ViolationKind::Property, explanation);
     }
 
     let kind = match spec.kind {
-        SpecKind::Invariant(_) => "invariant",
-        SpecKind::Lemma { .. } => "lemma",
-        _ => "property",
+        SpecKind::Invariant(_) => ViolationKind::Invariant,
+        SpecKind::Lemma { .. } => ViolationKind::Lemma,
+        _ => ViolationKind::Property,
     };
     let place = if is_step { last_step_text(run, &spec.kind) } else { String::new() };
     let explanation = format!("`{name}` does not hold{place}");
@@ -445,7 +440,7 @@ pub(super) fn show_init(stepper: &mut Stepper<'_>, inputs: &[Datum]) -> Option<V
         byzantine,
         stuck: None,
     };
-    Some(Violation { property: "init".into(), kind: "stuck", explanation, run })
+    Some(Violation::new("init".into(), ViolationKind::Stuck, explanation, run))
 }
 
 /// A failure of liveness.
@@ -479,6 +474,7 @@ pub(super) fn show_failure(
         )?;
     }
     let name = |spec: usize| a.specs[spec].name.clone();
+    let mut blocked = None;
     let (property, explanation) = match &failure.what {
         Failed::Step(spec) => (
             name(*spec),
@@ -523,6 +519,7 @@ pub(super) fn show_failure(
                     .into();
                 return Err(CheckError::Unsupported { what });
             };
+            blocked = Some(process);
             let heard: Vec<String> = set_of(heard).iter().map(Pid::to_string).collect();
             let (name, number, round, heard) =
                 (name(*spec), run.rounds.len(), &a.rounds[k].name, heard.join(", "));
@@ -535,5 +532,5 @@ pub(super) fn show_failure(
             )
         }
     };
-    Ok(Violation { property, kind: "liveness", explanation, run })
+    Ok(Violation { blocked, ..Violation::new(property, ViolationKind::Liveness, explanation, run) })
 }

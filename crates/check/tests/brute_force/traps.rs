@@ -5,6 +5,7 @@ use super::{Case, compare, described, function, options, run, with};
 use crate::sketch::{BASE, Sketch};
 use crate::twin::{inputs, parameters};
 use heardof_algorithms::{FloodMin, LastVoting, OneThirdRule, TwoPhaseCommit, UniformVoting};
+use heardof_check::ViolationKind;
 use heardof_core::ir::sorts::infer;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::Interpreted;
@@ -304,10 +305,8 @@ fn a_coordinator_that_does_not_exist_matters_only_if_its_state_is_read() {
     let violations =
         result("p.done = true;").expect("a panic of a property is a violation").violations;
     assert!(
-        violations
-            .iter()
-            .any(|found| found.kind == "stuck"
-                && found.explanation.contains("there is no process p1")),
+        violations.iter().any(|found| found.kind == ViolationKind::Stuck
+            && found.explanation.contains("there is no process p1")),
         "{violations:?}"
     );
 }

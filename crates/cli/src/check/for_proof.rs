@@ -10,7 +10,7 @@ use crate::counterexample::{Printer, violation_json};
 use crate::registry::Entry;
 use crate::show::now;
 use clap::Parser;
-use heardof_check::Violation;
+use heardof_check::{Violation, ViolationKind};
 use heardof_explorer::scenario::shrink::without_needless_faults;
 use indicatif::ProgressBar;
 use serde_json::Value;
@@ -110,7 +110,7 @@ impl Violations {
 }
 
 fn is_fatal(violation: &Violation) -> bool {
-    matches!(violation.kind, "property" | "stuck")
+    matches!(violation.kind, ViolationKind::Property | ViolationKind::Stuck)
 }
 
 fn defaults() -> Option<args::Check> {

@@ -14,7 +14,9 @@ use crate::show::{program, spinner};
 use crate::{Failure, args, scenario};
 use heardof_check::coordinators::scheduled_machine;
 use heardof_check::scope::describe;
-use heardof_check::{CheckError, Monitor, Options, Progress, Values, assess, search};
+use heardof_check::{
+    CheckError, Monitor, Options, Progress, Values, ViolationKind, assess, search,
+};
 use heardof_core::Machine;
 use heardof_explorer::report::{caveat, first_to_open};
 use heardof_explorer::scenario::model::Model;
@@ -24,7 +26,7 @@ use heardof_explorer::scenario::shrink::without_needless_faults;
 use heardof_explorer::scenario::start::suggested;
 use heardof_explorer::scenario::{Choices, MAX_PROCESSES, MAX_ROUNDS, Subject, import};
 use heardof_prove::condition::ConditionKind;
-use heardof_prove::lower::lower_machine;
+use heardof_prove::lower::{Revision, lower_machine};
 use heardof_prove::prove::{self, Settings, Shortcuts};
 use heardof_prove::refutation::witness;
 use heardof_prove::solver::{self, Choice};
@@ -206,7 +208,7 @@ impl Opening<'_> {
         let found = &without_needless_faults(explored, found, &|| !deadline.has_passed());
         let mut run = import::counterexample(model, self.subject, &found.run, args.late)
             .map_err(Failure::usage)?;
-        if found.kind == "liveness" {
+        if found.kind == ViolationKind::Liveness {
             run.expect_liveness(model, found);
         }
         Ok(self.counterexample(run, format!("A counterexample of `check`: {}.", found.explanation)))
@@ -233,7 +235,7 @@ impl Opening<'_> {
             timeout,
             threads: threads(args.threads),
         };
-        let mut problem = lower_machine(self.machine, timeout).problem;
+        let mut problem = lower_machine(self.machine, timeout, Revision::Current).problem;
         // A helper's contract and `ready` are about no state of the system. Liveness is opened only
         // on request.
         let has_run = |kind| match kind {
@@ -247,7 +249,7 @@ impl Opening<'_> {
         let (mut shortcuts, mut proofs) = (Shortcuts::default(), vec![]);
         (shortcuts.stop_at_refutation, shortcuts.early_quantifiers) = (true, true);
         let done = |_, proof: &prove::Proof| progress(proof.name.clone());
-        prove::prove_each_with(
+        prove::prove_each(
             std::slice::from_ref(&problem),
             &settings,
             shortcuts,

@@ -17,7 +17,7 @@ use heardof_core::ir::components::Component;
 use heardof_prove::canonical;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::crosscheck::Disagreement;
-use heardof_prove::lower::{Lowering, lower, lower_within};
+use heardof_prove::lower::{Lowering, lower};
 use heardof_prove::prove::{Settings, Verdict, prove};
 use heardof_prove::solver::SolverError;
 use std::collections::BTreeMap;
@@ -77,7 +77,7 @@ impl<'a> Prover<'a> {
         original: &Algorithm,
         settings: &'a Settings,
     ) -> Result<(Prover<'a>, usize, usize), SolverError> {
-        let problem = lower(&modular(original));
+        let problem = lower(&modular(original), Duration::MAX).problem;
         let proofs = prove(&problem, settings, &|_| {})?;
         let known: BTreeMap<String, Known> = problem
             .conditions
@@ -117,15 +117,19 @@ impl<'a> Prover<'a> {
 
     fn mutant(&self, mutant: &Algorithm) -> Result<Proved, SolverError> {
         let mutant = &modular(mutant);
-        let lowering = lower_within(mutant, Duration::MAX);
+        let lowering = lower(mutant, Duration::MAX);
         let problem = &lowering.problem;
         let texts: Vec<String> =
             problem.conditions.iter().map(|c| canonical::text(&problem.terms, c)).collect();
         let known_open =
             || texts.iter().position(|text| matches!(self.find(text), Some(Known::Open)));
         let nothing = || problem.conditions.is_empty().then(|| "no condition".to_string());
-        let uncovered =
-            problem.uncovered.first().or(self.open_component.as_ref()).cloned().or_else(nothing);
+        let uncovered = problem
+            .uncovered
+            .first()
+            .map(ToString::to_string)
+            .or_else(|| self.open_component.clone())
+            .or_else(nothing);
         let mut unknown =
             uncovered.or_else(|| known_open().map(|k| problem.conditions[k].name.clone()));
         let mut open = 0;

@@ -7,7 +7,7 @@
 use crate::Failure;
 use crate::registry::Entry;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
-use heardof_prove::lower::lower_within;
+use heardof_prove::lower::lower;
 use heardof_prove::prove::Proof;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -75,7 +75,7 @@ pub fn write(
     std::fs::create_dir_all(folder).map_err(|e| failed(folder, e))?;
 
     // The numbers depend on all conditions.
-    let whole = lower_within(entry.machine.algorithm(), Duration::from_secs(LIMIT)).problem;
+    let whole = lower(entry.machine.algorithm(), Duration::from_secs(LIMIT)).problem;
     let mut files = file_names(&entry.name, problem);
     files.extend(file_names(&entry.name, &whole));
 

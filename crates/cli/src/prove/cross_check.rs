@@ -5,7 +5,7 @@ use crate::registry::{Entry, Registry};
 use crate::stage::{Stage, stage, times};
 use heardof_core::{Interpreted, Machine};
 use heardof_prove::crosscheck::{Disagreement, Obstacle, Options, Report, cross_check};
-use heardof_prove::lower::{Lowering, lower_machine};
+use heardof_prove::lower::{Lowering, Revision, lower_machine};
 use heardof_prove::prove::Settings;
 use serde_json::{Value, json};
 use std::convert::Infallible;
@@ -22,7 +22,7 @@ const MIN_TIMEOUT: Duration = Duration::from_secs(1);
 pub fn lower(entry: &Entry, timeout: Duration) -> Lowering {
     let work = times(timeout.max(MIN_TIMEOUT), LOWERING_PASSES);
     let _stage = stage(&entry.name, "translating to formulas", work);
-    lower_machine(&*entry.machine, timeout)
+    lower_machine(&*entry.machine, timeout, Revision::Current)
 }
 
 /// The stage for the cross-checks of these algorithms.

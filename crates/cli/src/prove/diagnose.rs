@@ -15,7 +15,7 @@ use crate::stage::{stage, times};
 use clause::{Clause, implication};
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::origin::Origin;
-use heardof_prove::prove::{self, Proof, Settings, Verdict};
+use heardof_prove::prove::{self, Proof, Settings, Unknown, Verdict};
 use heardof_prove::term::Term;
 use heardof_prove::{keys, limit};
 use oracle::{Oracle, Search};
@@ -83,7 +83,7 @@ pub fn print_hints(judged: &[Judged<'_>]) {
 
 /// A condition that lacks a hypothesis already names it.
 fn is_open(judged: &Judged<'_>) -> bool {
-    matches!(&judged.proof.verdict, Verdict::Unknown(why) if !why.starts_with("not covered"))
+    matches!(&judged.proof.verdict, Verdict::Unknown(why) if !matches!(why, Unknown::NotCovered { .. }))
         && !judged.proof.is_abandoned()
         && !judged.is_vacuous()
 }

@@ -40,7 +40,10 @@ impl ProofPage {
             self.add(format_args!("<p>assumed of the network: {}</p>\n", escaped(p)));
         }
         for u in &problem.uncovered {
-            self.add(format_args!("<p class=unknown>not covered: {}</p>\n", escaped(u)));
+            self.add(format_args!(
+                "<p class=unknown>not covered: {}</p>\n",
+                escaped(&u.to_string())
+            ));
         }
         for ((condition, judged), found) in problem.conditions.iter().zip(judged).zip(explanations)
         {
@@ -163,9 +166,9 @@ impl ProofPage {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use heardof_prove::condition::{ConditionKind, Hypothesis};
+    use heardof_prove::condition::{ConditionKind, Hypothesis, Uncovered};
     use heardof_prove::explain::Step;
-    use heardof_prove::prove::Proof;
+    use heardof_prove::prove::{Failure, Proof, Unknown};
     use heardof_prove::term::Terms;
     use std::time::Duration;
 
@@ -185,7 +188,7 @@ mod tests {
         let conditions = ["one", "two", "three", "four"]
             .map(|name| condition(&format!("property/{name}")))
             .to_vec();
-        let uncovered = vec!["a <thing>".into()];
+        let uncovered = vec![Uncovered { name: "a".into(), reason: "<thing>".into() }];
         let problem = Problem {
             terms,
             conditions,
@@ -196,7 +199,7 @@ mod tests {
         let rounds = Verdict::Proved(Method::Rounds(vec![]));
         let verdicts = [
             rounds.clone(),
-            Verdict::Unknown("out of time".into()),
+            Verdict::Unknown(Unknown::Failed(vec![Failure::OutOfTime])),
             Verdict::Proved(Method::Quantified),
             rounds,
         ];
@@ -255,7 +258,7 @@ mod tests {
             "<li class=f>p1: some process</li>",
             "<li><span class=f>n ≤ 0</span><br><span class=why>invariant a &amp; b</span></li>",
             "assumed of the network: majority",
-            "not covered: a &lt;thing&gt;",
+            "not covered: a: &lt;thing&gt;",
             BY_QUANTIFIERS,
         ] {
             assert!(text.contains(part), "{part} is missing in\n{text}");

@@ -163,7 +163,7 @@ impl Strengthened {
         let mut proofs = vec![];
         let problems = std::slice::from_ref(problem);
         let mut ended = |_, found| proofs = found;
-        prove::prove_each_with(problems, &self.settings, shortcuts, &|_, _| (), &mut ended)
+        prove::prove_each(problems, &self.settings, shortcuts, &|_, _| (), &mut ended)
             .map_err(|error| Failure::usage(error.to_string()))?;
         Ok(proofs)
     }

@@ -15,7 +15,7 @@ use crate::{Failure, Verdict, args};
 use heardof_check::scope::counted;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_infer::source::{joined, sent_fields};
-use heardof_infer::{End, Found, Settings, find_with_texts};
+use heardof_infer::{End, Found, Settings, find};
 use heardof_prove::lower::NO_ORDER;
 use heardof_prove::prove;
 use heardof_prove::requirement::{Requirement, Status};
@@ -76,10 +76,9 @@ pub fn of(
     // the formulas here. A file may have a function that would keep the search from ending.
     let lowering = cross_check::lower(entry, args.timeout);
     // The search would translate the algorithm again, up to the same limit.
-    let is_interrupted =
-        lowering.problem.uncovered.iter().any(|gap| gap.starts_with("everything else"));
+    let is_interrupted = lowering.problem.uncovered.iter().any(|gap| gap.is_interruption());
     // No invariant helps with the only property.
-    let is_out_of_reach = lowering.problem.uncovered.iter().any(|gap| gap.ends_with(NO_ORDER))
+    let is_out_of_reach = lowering.problem.uncovered.iter().any(|gap| gap.reason == NO_ORDER)
         && algorithm.specs.iter().filter(|spec| spec.kind == SpecKind::Property).count() == 1;
     if is_interrupted
         || is_out_of_reach && !is_asked
@@ -107,7 +106,7 @@ pub fn of(
     let settings = Settings { solver, seed, threads, condition: timeout.min(CONDITION), budget };
     let texts: Vec<&str> = entry.sources.iter().map(|(_, text)| text.as_str()).collect();
     let is_hopeless = || check(CHECKS[0]);
-    let found = find_with_texts(algorithm, &texts, &settings, &progress, &is_hopeless);
+    let found = find(algorithm, &texts, &settings, &progress, &is_hopeless);
     if found.as_ref().is_ok_and(|found| !matches!(found.end, End::Complete | End::Unsupported(_))) {
         check(CHECKS[1]);
     }
@@ -350,7 +349,7 @@ impl Inferred {
             ),
             ("properties", properties.map(property).collect()),
             ("candidates", json!(left.drawn)),
-            ("reachable", json!(left.reachable)),
+            ("reachable", json!(left.drawn)),
             ("states", json!(left.states)),
             ("inductive", json!(left.inductive)),
             ("needed", json!(functions.len())),

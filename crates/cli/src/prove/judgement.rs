@@ -214,8 +214,7 @@ pub fn test_vacuity(
     let work = vacuity::max_work(problem, settings);
     let stage = stage(&entry.name, "testing the hypotheses for vacuity", work);
     let progress = |k, total| stage.detail(&format!("{k} of {total}"));
-    vacuity::consistency_with(problem, settings, &progress)
-        .map_err(|e| Failure::usage(e.to_string()))
+    vacuity::consistency(problem, settings, &progress).map_err(|e| Failure::usage(e.to_string()))
 }
 
 /// Turns "proved" into "unknown" if valid conditions are no evidence: no step was cross-checked, or

@@ -211,7 +211,7 @@ pub fn result(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>, secon
     json!({
         "algorithm": entry.name, "fixed_parameters": fixed_json(entry), "verdict": judgement.verdict.word(), "seconds": seconds,
         "conditions": judgement.conditions.iter().map(condition).collect::<Vec<_>>(),
-        "assumed": problem.assumed, "uncovered": problem.uncovered,
+        "assumed": problem.assumed, "uncovered": uncovered(problem),
         "requirements": requirements(&judgement.requirements), "nothing_to_prove": !judgement.has_claim,
         "components": Vec::from_iter(judgement.components.iter().map(Usage::json)),
         "unbounded_numbers": judgement.assumptions.numbers_json(),
@@ -224,12 +224,16 @@ pub fn result(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>, secon
     })
 }
 
+fn uncovered(problem: &Problem) -> Vec<String> {
+    problem.uncovered.iter().map(ToString::to_string).collect()
+}
+
 /// The same object for an algorithm whose formulas have failed the cross-check. No condition was
 /// attempted.
 pub fn defect(name: &str, problem: &Problem, objection: &Objection) -> Value {
     json!({
         "algorithm": name, "verdict": Verdict::Undecided.word(), "seconds": 0.0, "conditions": [],
-        "assumed": problem.assumed, "uncovered": problem.uncovered, "requirements": [], "nothing_to_prove": false,
+        "assumed": problem.assumed, "uncovered": uncovered(problem), "requirements": [], "nothing_to_prove": false,
         "cross_check": objection.json(), "rustc": null, "witnesses": null,
     })
 }

@@ -110,8 +110,11 @@ mod tests {
     #[test]
     #[ignore = "slow"]
     fn a_proof_is_confirmed_of_its_own_condition_only() {
-        let mut problem =
-            lower(&describe::<heardof_algorithms::UniformVoting<u64>>().expect("it has a text"));
+        let mut problem = lower(
+            &describe::<heardof_algorithms::UniformVoting<u64>>().expect("it has a text"),
+            Duration::MAX,
+        )
+        .problem;
         problem.conditions.retain(|c| c.name.starts_with("inductive/"));
         let settings =
             Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(30), threads: 2 };

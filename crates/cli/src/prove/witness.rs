@@ -82,7 +82,6 @@ pub fn json(found: &Witnesses) -> Value {
             Extent::Endless => ("endless", None),
             Extent::Halted => ("halted", None),
             Extent::Rounds(rounds) => ("bounded", Some(rounds)),
-            _ => ("unknown", None),
         };
         json!({
             "n": run.n, "parameters": run.parameters.to_string(),

@@ -1,10 +1,6 @@
 //! The verdict of the prover on one condition, in words.
 
-use heardof_prove::prove::{self, Method, Proof};
-
-/// How an attempt says that it has simply not succeeded.
-const ROUTINE: [&str; 4] =
-    ["no contradiction", "no counterexample found", "with quantifiers", "the goal contains"];
+use heardof_prove::prove::{self, Failure, Method, Proof, Unknown};
 
 pub fn word(proof: &Proof) -> &'static str {
     match proof.verdict {
@@ -39,20 +35,22 @@ pub fn means(proof: &Proof) -> String {
             }
         }
         prove::Verdict::Refuted(model) => format!("a counterexample with n = {}, below", model.n),
-        prove::Verdict::Unknown(why) if proof.is_abandoned() => {
+        prove::Verdict::Unknown(why @ Unknown::Abandoned) => {
             format!("{why}; --keep-going tries longer")
         }
-        prove::Verdict::Unknown(why) if why.is_empty() => "out of time".into(),
-        prove::Verdict::Unknown(why) => obstacles(why),
+        prove::Verdict::Unknown(Unknown::Failed(failures)) => obstacles(failures),
+        prove::Verdict::Unknown(why) => why.to_string(),
     }
 }
 
 /// The reasons of the attempts that the user can act on, such as a limit.
-fn obstacles(reasons: &str) -> String {
-    let is_routine = |reason: &&str| ROUTINE.iter().any(|start| reason.starts_with(start));
-    let (routine, mut others): (Vec<_>, Vec<_>) = reasons.split("; ").partition(is_routine);
-    if !routine.is_empty() {
-        others.insert(0, "no proof and no counterexample");
+fn obstacles(failures: &[Failure]) -> String {
+    if failures.is_empty() {
+        return Failure::OutOfTime.to_string();
     }
-    others.join("; ")
+
+    let routine =
+        failures.iter().any(Failure::is_routine).then(|| "no proof and no counterexample".into());
+    let others = failures.iter().filter(|failure| !failure.is_routine()).map(Failure::to_string);
+    Vec::from_iter(routine.into_iter().chain(others)).join("; ")
 }

@@ -12,7 +12,7 @@
 use super::trace::{round_on, states_with, with_field_of};
 use super::{Reason, outboxes};
 use heardof_check::counterexample::{Causes, Message};
-use heardof_check::{Counterexample, Violation};
+use heardof_check::{Counterexample, Violation, ViolationKind};
 use heardof_core::history::Calls;
 use heardof_core::ir::adversary::{Choices, is_hidden};
 use heardof_core::machine::{Interpreted, Machine};
@@ -81,8 +81,10 @@ impl Outline {
 
         // What keeps a run from terminating is often a step that does not happen. A
         // counterexample to induction is only one round.
-        let is_sliced = !matches!(*kind, "liveness" | "stuck" | "induction")
-            && run.n * run.rounds.len() <= MAX_SLICED_STEPS;
+        let is_sliced = !matches!(
+            *kind,
+            ViolationKind::Liveness | ViolationKind::Stuck | ViolationKind::Induction
+        ) && run.n * run.rounds.len() <= MAX_SLICED_STEPS;
         let needs = match reason {
             _ if !is_sliced => None,
             _ if is_history => run.calls(machine).map(|calls| slicer.needs_of_calls(calls)),

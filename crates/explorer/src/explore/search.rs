@@ -6,7 +6,7 @@
 
 use super::host::Host;
 use crate::report;
-use heardof_check::run::onward::{Method, search_after};
+use heardof_check::run::onward::{Method, search_from};
 use heardof_check::scope::{counted, describe};
 use heardof_check::{CheckError, Monitor, Options, Search, Values, Violation};
 use heardof_core::ir::schedule;
@@ -45,7 +45,7 @@ pub fn search(
         let mut outcome = Ok(None);
         host.run_limited(time, &mut |interrupt| {
             let monitor = Monitor::default().interrupted_by(interrupt);
-            let result = search_after(machine, (earlier, state), how, &options, monitor);
+            let result = search_from(machine, (earlier, state), how, &options, monitor);
             if result.is_ok() || interrupt.raised().is_none() {
                 outcome = result.map(Some);
             }

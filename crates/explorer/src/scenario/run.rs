@@ -86,7 +86,7 @@ impl Run {
         let last = scenario.rounds.last_mut();
         let expected = last.map_or(&mut scenario.setup.expected, |last| &mut last.expected);
         expected.push(Expectation::Holds(violation.property.clone()));
-        scenario.loop_from = violation.loop_start();
+        scenario.loop_from = violation.loop_start;
         self.replace(model, scenario);
     }
 

@@ -8,7 +8,7 @@
 
 use super::findings::{Finding, Kind, Point, Reached};
 use crate::diagnosis::trace::{Trace, round_on};
-use heardof_check::{Counterexample, Violation};
+use heardof_check::{Counterexample, Violation, ViolationKind};
 use heardof_core::history::{Calls, History, Object};
 use heardof_core::ir::adversary::{Choices, Extension, overwritten, visible};
 use heardof_core::machine::Machine;
@@ -109,11 +109,13 @@ impl<'a> Shrinker<'a> {
 
         let spec = algorithm.specs.iter().position(|spec| spec.name == violation.property);
         let first_good = run.rounds.iter().position(|round| round.good);
-        let goal = match spec.filter(|_| !matches!(violation.kind, "liveness" | "stuck")) {
+        let goal = match spec
+            .filter(|_| !matches!(violation.kind, ViolationKind::Liveness | ViolationKind::Stuck))
+        {
             spec @ Some(_) if spec == algorithm.linearizable() => Goal::History,
             Some(spec) => Goal::Claim(spec),
             None => {
-                let starts = first_good.into_iter().chain(violation.loop_start());
+                let starts = first_good.into_iter().chain(violation.loop_start);
                 // A predicate of the first good round may also read the round before it.
                 Goal::StatesFrom(starts.min().map_or(run.rounds.len(), |k| k.saturating_sub(1)))
             }

@@ -8,6 +8,8 @@ use super::circuit::Wire;
 use super::instance::{Instance, Stage};
 use super::sat::Answer;
 use heardof_prove::term::{Fun, Role, Sort};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 
 /// The chances in 16 that a message is heard. A round takes one of them.
 const DELIVERY: [u64; 6] = [16, 16, 14, 12, 10, 7];
@@ -16,18 +18,17 @@ const DELIVERY: [u64; 6] = [16, 16, 14, 12, 10, 7];
 const CAREFUL_RETRIES: usize = 16;
 
 /// Takes random steps. The same seed gives the same runs.
-#[derive(Default)]
-pub(crate) struct Walker {
-    state: u64,
+pub(crate) struct Walker(SplitMix64);
+
+impl Default for Walker {
+    fn default() -> Walker {
+        Walker(SplitMix64::seed_from_u64(0))
+    }
 }
 
 impl Walker {
-    /// SplitMix64.
     fn below(&mut self, bound: u64) -> u64 {
-        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.state ^ self.state >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (mixed ^ mixed >> 31) % bound
+        self.0.next_u64() % bound
     }
 
     /// Makes a random initial state the last assignment of `instance`. Returns whether there is

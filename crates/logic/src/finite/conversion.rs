@@ -5,7 +5,7 @@
 
 use crate::term::{Role, Sort, Term, TermNode, Terms};
 
-/// The name of the identity from one sort of numbers to another. **No stable API.**
+/// The name of the identity from one sort of numbers to another.
 pub fn conversion_name(from: Sort, to: Sort) -> String {
     format!("{to}_from_{from}").to_lowercase()
 }

@@ -34,11 +34,10 @@ pub fn core(
 
 /// Whether the formulas before the last one have a model in the universe that [`core`] searches;
 /// none if the search is inconclusive. Without such a model a core says nothing about the last
-/// formula: the universe may be too small for an axiom. **No stable API.**
+/// formula: the universe may be too small for an axiom.
 ///
 /// # Errors
 /// When the solver is gone.
-#[doc(hidden)]
 pub fn premises_have_model(
     solver: &mut Solver,
     terms: &Terms,

@@ -12,6 +12,23 @@
 
 use super::model::{Element, Model, SPARSE_ARITY, Table};
 use crate::term::{Fun, Sort, Terms};
+use std::fmt;
+
+/// A table in words, such as `p0 ↦ 1; else 0`.
+pub struct Entries {
+    /// The entries whose value is not the usual one.
+    pub exceptions: Vec<String>,
+    /// The value of all others, unless the table is empty.
+    pub usual: Option<String>,
+}
+
+impl fmt::Display for Entries {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut parts = self.exceptions.clone();
+        parts.extend(self.usual.iter().map(|value| format!("else {value}")));
+        f.write_str(&parts.join("; "))
+    }
+}
 
 impl Model {
     /// The model as a table.
@@ -76,7 +93,7 @@ impl Model {
         cells.iter().map(line).collect()
     }
     /// `p0, 1 ↦ true, ..`; entries that have the most frequent value are left to `else`.
-    pub fn entries(&self, terms: &Terms, fun: Fun, table: &Table) -> String {
+    pub fn entries(&self, terms: &Terms, fun: Fun, table: &Table) -> Entries {
         let symbol = terms.symbol(fun);
         let count = |value: &Element| table.values().filter(|other| *other == value).count();
         let is_sparse = symbol.result == Sort::Bool && symbol.arguments.len() >= SPARSE_ARITY;
@@ -85,7 +102,7 @@ impl Model {
             // The first of the most frequent values.
             false => table.values().rev().max_by_key(|value| count(value)),
         };
-        let mut parts: Vec<String> = table
+        let exceptions = table
             .iter()
             .filter(|(_, value)| Some(*value) != usual)
             .map(|(key, value)| {
@@ -98,10 +115,7 @@ impl Model {
                 format!("{} ↦ {}", key.join(", "), self.element(terms, symbol.result, value))
             })
             .collect();
-        parts.extend(
-            usual.map(|value| format!("else {}", self.element(terms, symbol.result, value))),
-        );
-        parts.join("; ")
+        Entries { exceptions, usual: usual.map(|value| self.element(terms, symbol.result, value)) }
     }
     /// An element as people write it: `p0`, `yes`, `{1, 2}`.
     pub fn element(&self, terms: &Terms, sort: Sort, element: &Element) -> String {

@@ -4,6 +4,7 @@
 
 use super::fetch::{PACKAGE, fetch, program, tool};
 use super::{Choice, Options, Solver, SolverError, version_of};
+use etcetera::BaseStrategy;
 use std::env;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -79,11 +80,8 @@ fn of_python() -> Vec<PathBuf> {
 /// The user's cache of Heardof. It holds programs and proofs, so neither a relative path nor the
 /// temporary directory, which other users share, counts.
 pub fn cache_directory() -> Option<PathBuf> {
-    let directory = |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    let cache = directory("XDG_CACHE_HOME")
-        .or_else(|| directory("LOCALAPPDATA"))
-        .or_else(|| Some(directory("HOME")?.join(".cache")));
-    Some(cache?.join("heardof"))
+    let cache = etcetera::choose_base_strategy().ok()?.cache_dir();
+    cache.is_absolute().then(|| cache.join("heardof"))
 }
 
 /// Where it is fetched to.

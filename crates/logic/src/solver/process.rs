@@ -30,8 +30,7 @@ const HUGE_PAGES: [(&str, &str); 1] = [("GLIBC_TUNABLES", "glibc.malloc.hugetlb=
 static RUNNING: Mutex<Vec<Weak<Mutex<Child>>>> = Mutex::new(vec![]);
 
 /// Kills every solver, for a program that is about to exit. A thread that then starts a solver or
-/// notices the end of one waits for ever, so it reports no error. **No stable API.**
-#[doc(hidden)]
+/// notices the end of one waits for ever, so it reports no error.
 pub fn kill_all_before_exit() {
     let running = lock(&RUNNING);
     for child in running.iter().filter_map(Weak::upgrade) {

@@ -5,9 +5,8 @@
 use super::{Fun, Term, TermNode, Terms};
 use std::sync::Arc;
 
-/// How the applications of a symbol are written. **No stable API.**
+/// How the applications of a symbol are written.
 #[derive(Clone, Default, Debug)]
-#[non_exhaustive]
 pub struct Notation {
     /// A text with [`Notation::ARGUMENT`] or [`Notation::POSITION`] for each argument.
     pub template: String,
@@ -35,8 +34,7 @@ impl Notation {
 }
 
 impl Terms {
-    /// Sets the notation of a symbol, unless it has another number of arguments. **No stable API.**
-    #[doc(hidden)]
+    /// Sets the notation of a symbol, unless it has another number of arguments.
     pub fn set_notation(&mut self, fun: Fun, notation: Notation) {
         let holes = notation.template.matches([Notation::ARGUMENT, Notation::POSITION]).count();
         if notation.is_constant || holes == self.symbol(fun).arguments.len() {
@@ -46,8 +44,7 @@ impl Terms {
         }
     }
 
-    /// The name of the constant that a symbol stands for. **No stable API.**
-    #[doc(hidden)]
+    /// The name of the constant that a symbol stands for.
     pub fn constant_name(&self, fun: Fun) -> Option<&str> {
         let notation = self.notations.get(fun.0 as usize)?.as_ref()?;
         notation.is_constant.then_some(&notation.template)

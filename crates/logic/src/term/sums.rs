@@ -10,7 +10,6 @@ use super::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 
 /// A sum with finitely many summands other than 0.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Sum {
     /// A function of the parameters.
     pub total: Fun,

@@ -24,7 +24,6 @@ pub(super) struct Table {
 impl Terms {
     /// Lets later copies share the present terms. Only the first call has an effect. It makes all
     /// checkpoints invalid.
-    #[doc(hidden)]
     pub fn share(&mut self) {
         if self.shared_len == 0 {
             self.shared_len = self.own.nodes.len();
@@ -34,7 +33,6 @@ impl Terms {
     }
 
     /// An estimate of the memory of the terms that no other copy has, in bytes.
-    #[doc(hidden)]
     pub fn own_bytes(&self) -> usize {
         self.bytes - self.shared_bytes
     }

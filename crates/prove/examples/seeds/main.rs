@@ -20,7 +20,9 @@ use heardof_prove::condition::Problem;
 use heardof_prove::lower::lower;
 use heardof_prove::prove::{Proof, Settings, Verdict, prove};
 use heardof_prove::solver::{self, Choice};
-use shuffle::{Chance, shuffled};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::SeedableRng;
+use shuffle::shuffled;
 use std::fmt;
 use std::process::ExitCode;
 use std::sync::Mutex;
@@ -199,7 +201,7 @@ fn rows(campaign: &Campaign, settings: &Settings) -> Result<Vec<Row>, String> {
     };
     let mut rows = vec![];
     for entry in registry.right().filter(|e| wanted(&e.name)) {
-        let problem = lower(entry.machine.algorithm());
+        let problem = lower(entry.machine.algorithm(), Duration::MAX).problem;
         let proofs = prove(&problem, settings, &|_| {}).map_err(|e| e.to_string())?;
         for (condition, proof) in problem.conditions.iter().zip(proofs) {
             let name = format!("{} {}", entry.name, condition.name);
@@ -227,9 +229,14 @@ fn rows(campaign: &Campaign, settings: &Settings) -> Result<Vec<Row>, String> {
 fn one(row: &Row, variant: Variant, settings: &Settings) -> Result<Vec<Proof>, String> {
     let (problem, seed) = match variant {
         Variant::Seed(seed) => (row.problem.clone(), seed),
-        Variant::Order(k) => {
-            (shuffled(&row.problem, &row.problem.conditions[0], &mut Chance(u64::from(k))), 0)
-        }
+        Variant::Order(k) => (
+            shuffled(
+                &row.problem,
+                &row.problem.conditions[0],
+                &mut SplitMix64::seed_from_u64(k.into()),
+            ),
+            0,
+        ),
     };
     let settings = Settings { seed, threads: 1, ..settings.clone() };
     prove(&problem, &settings, &|_| {}).map_err(|e| e.to_string())

@@ -7,29 +7,18 @@
 use heardof_prove::canonical::text;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
 use heardof_prove::term::{Fun, Term, TermNode, Terms, Var};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::RngCore;
 use std::collections::BTreeMap;
 
-/// Numbers that look random, from a seed (splitmix64).
-pub struct Chance(pub u64);
-
-impl Chance {
-    fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        z ^ (z >> 31)
-    }
-
-    fn shuffle<T>(&mut self, items: &mut [T]) {
-        for k in (1..items.len()).rev() {
-            items.swap(k, (self.next() % (k as u64 + 1)) as usize);
-        }
+fn shuffle<T>(random: &mut SplitMix64, items: &mut [T]) {
+    for k in (1..items.len()).rev() {
+        items.swap(k, (random.next_u64() % (k as u64 + 1)) as usize);
     }
 }
 
 /// A condition of `problem` by itself, in a random order.
-pub fn shuffled(problem: &Problem, condition: &Condition, chance: &mut Chance) -> Problem {
+pub fn shuffled(problem: &Problem, condition: &Condition, random: &mut SplitMix64) -> Problem {
     let mut copy = Copy {
         old: &problem.terms,
         new: Terms::default(),
@@ -37,8 +26,8 @@ pub fn shuffled(problem: &Problem, condition: &Condition, chance: &mut Chance) -
         variables: BTreeMap::new(),
         memo: BTreeMap::new(),
     };
-    copy.declare(chance);
-    let condition = copy.condition(condition, chance);
+    copy.declare(random);
+    let condition = copy.condition(condition, random);
     copy.check();
     Problem {
         terms: copy.new,
@@ -58,13 +47,13 @@ struct Copy<'a> {
 }
 
 impl Copy<'_> {
-    fn declare(&mut self, chance: &mut Chance) {
+    fn declare(&mut self, random: &mut SplitMix64) {
         // Sorts are named by their number, so they keep it.
         for k in 0..self.old.opaque_sorts() {
             self.new.declare_sort(&self.old.sort_name(heardof_prove::term::Sort::Opaque(k)));
         }
         let mut symbols: Vec<Fun> = self.old.symbols().map(|(fun, _)| fun).collect();
-        chance.shuffle(&mut symbols);
+        shuffle(random, &mut symbols);
         for fun in symbols {
             let symbol = self.old.symbol(fun);
             let copy =
@@ -78,14 +67,14 @@ impl Copy<'_> {
         }
     }
 
-    fn condition(&mut self, condition: &Condition, chance: &mut Chance) -> Condition {
+    fn condition(&mut self, condition: &Condition, random: &mut SplitMix64) -> Condition {
         let mut condition = condition.clone();
-        chance.shuffle(&mut condition.hypotheses);
+        shuffle(random, &mut condition.hypotheses);
         for hypothesis in &mut condition.hypotheses {
             hypothesis.formula = self.term(hypothesis.formula);
         }
         condition.goal = self.term(condition.goal);
-        condition.steps = condition.steps.iter().map(|step| self.condition(step, chance)).collect();
+        condition.steps = condition.steps.iter().map(|step| self.condition(step, random)).collect();
         condition
     }
 

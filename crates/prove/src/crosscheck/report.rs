@@ -8,7 +8,6 @@ use std::fmt;
 
 /// What a cross-check without a disagreement has compared.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Report {
     /// The number of executions.
     pub runs: usize,
@@ -26,7 +25,6 @@ pub struct Report {
 
 /// The comparisons of one formula.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Tally {
     /// What the formula stands for, such as `round Collect` or `axiom min_len`. Formulas for
     /// different copies of the state share a name.
@@ -43,7 +41,6 @@ pub struct Tally {
 
 /// Why a formula could not be compared.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Obstacle {
     /// The prover composes the formula itself, so no function of the algorithm computes it.
     NoCounterpart,
@@ -171,7 +168,6 @@ impl fmt::Display for Report {
 
 /// A formula that does not mean what the algorithm does.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub struct Disagreement {
     /// The name of the formula, as in [`Tally::name`].
     pub formula: String,
@@ -183,7 +179,6 @@ pub struct Disagreement {
 
 /// How a formula differs from the algorithm.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Mismatch {
     /// An axiom or fact is false, whatever values its auxiliary symbols have.
     Unsatisfiable,

@@ -13,9 +13,10 @@ const MAX_LITERAL: u64 = 1 << 16;
 /// Larger literals are not used as the sizes of collections.
 const MAX_LENGTH: u64 = 70;
 
-#[doc(hidden)]
+/// Draws the values of one execution.
 pub struct Sampler<'a> {
     state: u64,
+    /// The number of processes.
     pub n: usize,
     literals: &'a [u64],
     /// How many small values a word takes.
@@ -58,6 +59,7 @@ impl<'a> Sampler<'a> {
         Sampler { special: 25, is_extreme: true, ..self }
     }
 
+    /// 64 random bits.
     pub fn bits(&mut self) -> u64 {
         self.state = self.state.wrapping_add(1);
         Coin::scramble(self.state)
@@ -66,9 +68,11 @@ impl<'a> Sampler<'a> {
     pub fn below(&mut self, bound: usize) -> usize {
         (self.bits() % bound as u64) as usize
     }
+    /// True with a probability of `share` percent.
     pub fn percent(&mut self, share: usize) -> bool {
         self.below(100) < share
     }
+    /// An element of `list`, which must not be empty.
     pub fn one_of<'l, T>(&mut self, list: &'l [T]) -> &'l T {
         &list[self.below(list.len())]
     }
@@ -85,6 +89,7 @@ impl<'a> Sampler<'a> {
             .then(|| self.one_of(usable).saturating_add(self.below(3) as u64).saturating_sub(1))
     }
 
+    /// A value of `sort`.
     pub fn value(&mut self, sort: &Sort) -> Datum {
         match sort {
             _ if sort.as_roles().is_some() => {

@@ -10,7 +10,7 @@ pub(super) use super::sources::When;
 use super::sources::{Revision, Source};
 use super::value::Value;
 use super::world::{Fact, Lowered, Place, Trouble, World};
-use crate::condition::{Condition, ConditionKind, Hypothesis, Problem};
+use crate::condition::{Condition, ConditionKind, Hypothesis, Problem, Uncovered};
 use crate::eliminate::eliminate;
 use crate::limit;
 use crate::name::{Name, Topic};
@@ -141,13 +141,13 @@ impl<'a> Assembly<'a> {
     /// Covers nothing if the conditions rest on each other. This must be the last pass.
     pub(super) fn check_dependencies(&mut self) {
         if let Err(flaw) = std::mem::take(&mut self.dependencies).check(&self.conditions) {
-            self.gap(Subject::Algorithm, "everything", &flaw.to_string());
+            self.gap(Subject::Algorithm, Uncovered::EVERYTHING, &flaw.to_string());
         }
     }
 
     /// Notes what no condition covers, and why.
     pub(super) fn gap(&mut self, subject: Subject, name: &str, reason: &str) {
-        self.coverage.gaps.push((subject, format!("{name}: {reason}")));
+        self.coverage.gaps.push((subject, Uncovered { name: name.into(), reason: reason.into() }));
     }
     pub(super) fn gap_at(
         &mut self,

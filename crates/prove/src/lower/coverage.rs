@@ -10,9 +10,6 @@ use heardof_core::typed::Typed;
 /// Why `linearizable` is not covered if no problem states the order.
 pub const NO_ORDER: &str = "a proof needs the order of the operations; claim `AtomicObject` of \
                             `heardof::objects`, too, or `AtomicRegister` for a register";
-/// The same under its earlier name.
-#[deprecated(note = "every object can be proved; see `NO_ORDER`")]
-pub const ONLY_REGISTERS: &str = NO_ORDER;
 
 /// Why no condition says that each call was requested.
 fn why_unasserted(typed: &Typed) -> String {

@@ -1,5 +1,5 @@
 //! The formulas that a search for invariants needs: the rounds, the conditions, and *atoms* with
-//! free variables. **No stable API.**
+//! free variables.
 //!
 //! An atom is given as a function of the specification whose body is `s.forall_pairs(|i, j| ATOM)`,
 //! perhaps with `s.forall(|m| ..)` and then `s.forall_value(|k| ..)` around `ATOM`. Its formula is
@@ -138,10 +138,8 @@ pub fn open(algorithm: &Algorithm, atoms: usize) -> Result<Open, String> {
     let atoms = typed.specs.split_off(written);
     typed.source.specs.truncate(written);
     let mut assembly = with_conditions(&typed, LIMITS)?;
-    if let Some((_, gap)) =
-        assembly.coverage.gaps.iter().find(|(_, gap)| gap.starts_with("everything"))
-    {
-        return Err(gap.clone());
+    if let Some((_, gap)) = assembly.coverage.gaps.iter().find(|(_, gap)| gap.is_total()) {
+        return Err(gap.to_string());
     }
     let opened =
         limit::within(LIMITS, || assembly.open(&atoms)).map_err(|exceeded| exceeded.to_string())?;

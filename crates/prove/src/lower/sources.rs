@@ -130,7 +130,7 @@ pub(crate) struct Coding {
 /// Which formulas stand for code that had formulas in an earlier release. Stored certificates depend
 /// on them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-pub(crate) enum Revision {
+pub enum Revision {
     /// Those of 0.1.3 and before.
     Of013,
     /// Up to 0.1.6: a named process is one constant, the arms of a claim are separate, and `listed`

@@ -1,5 +1,6 @@
 //! Proofs of steps, which several conditions share.
 
+use super::Failure;
 use crate::condition::{Condition, Problem};
 use crate::prove::{Context, Method, Proof, Settings, Verdict, one};
 use crate::solver::{Solver, SolverError};
@@ -35,10 +36,10 @@ impl<'a> Steps<'a> {
         steps: &[Condition],
         settings: &Settings,
         solvers: &mut [Solver; 2],
-    ) -> Result<Result<Verdict, String>, SolverError> {
+    ) -> Result<Result<Verdict, Failure>, SolverError> {
         // A remembered way may ask for the steps of a condition that has none.
         if steps.is_empty() {
-            return Ok(Err("the condition has no steps".into()));
+            return Ok(Err(Failure::Obstacle("the condition has no steps".into())));
         }
 
         let mut proofs = vec![None; steps.len()];
@@ -66,7 +67,7 @@ impl<'a> Steps<'a> {
                     .map(|tried| tried.proof.clone())
                     .filter(|proof| matches!(proof.verdict, Verdict::Proved(_)));
                 if known.is_none() {
-                    return Ok(Err(format!("{} is not proved", step.name)));
+                    return Ok(Err(Failure::Obstacle(format!("{} is not proved", step.name))));
                 }
                 *proof = known;
             }

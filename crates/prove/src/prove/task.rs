@@ -1,7 +1,7 @@
 //! The attempts at one condition, stage by stage.
 
 use super::{
-    Context, Evidence, Method, Proof, Settings, Verdict, WEAK_SUMMARY, solver_options, start,
+    Context, Evidence, Failure, Method, Proof, Settings, Unknown, Verdict, solver_options, start,
 };
 use crate::clause::Clauses;
 use crate::clock::Stopwatch;
@@ -41,9 +41,6 @@ const UNROLLING_SHARES: u32 = 24;
 /// It may have this many processes, even if that to the summary has fewer.
 const UNROLLED_PROCESSES: u32 = 4;
 
-/// How the engine says that it has found none.
-const SATURATED: &str = "no contradiction up to level";
-const OUT_OF_TIME: &str = "out of time";
 /// How many times as much work as the first time a known way may take: another version of the
 /// solver may need more, and everything else takes longer still.
 const PATIENCE: u32 = 4;
@@ -54,7 +51,7 @@ const TRIGGERS_SHARE: u32 = 3;
 const ATTEMPT: Duration = Duration::from_millis(1);
 
 /// What an attempt ends with: a verdict, or why it led nowhere.
-type Attempted = Result<Result<Verdict, String>, SolverError>;
+type Attempted = Result<Result<Verdict, Failure>, SolverError>;
 
 /// One condition between its stages.
 pub(super) struct Task<'a> {
@@ -86,7 +83,7 @@ struct Formulas {
 #[derive(Default)]
 struct History {
     /// Why they failed, without repetitions.
-    reasons: Vec<String>,
+    reasons: Vec<Failure>,
     /// The runs of the engine, each with the largest budget with which it would fail again.
     runs: Vec<(EngineRun, Duration)>,
     /// The pieces that suffice, by the number of processes and the seed.
@@ -132,8 +129,9 @@ impl<'a> Task<'a> {
         self.work = self.work.saturating_sub(meter.work());
         self.clock = self.clock.saturating_sub(started.elapsed());
         self.time += started.elapsed();
-        let outcome = outcome
-            .unwrap_or_else(|exceeded| Ok(Some((Verdict::Unknown(exceeded.to_string()), None))))?;
+        let outcome = outcome.unwrap_or_else(|exceeded| {
+            Ok(Some((Verdict::Unknown(Unknown::Stopped(exceeded.to_string())), None)))
+        })?;
         Ok(outcome.map(|(verdict, way)| self.proof(covered(self.condition, verdict), way)))
     }
     /// The answer on the condition, with the time so far.
@@ -158,8 +156,9 @@ impl<'a> Task<'a> {
         let formulas = &*self.formulas.get_or_insert_with(|| Formulas::new(context, condition));
         let mut run =
             Run { formulas, condition, context, settings, history: &mut self.history, solvers };
-        let unknown =
-            |run: &Run<'_>| Ok(Some((Verdict::Unknown(run.history.reasons.join("; ")), None)));
+        let unknown = |run: &Run<'_>| {
+            Ok(Some((Verdict::Unknown(Unknown::Failed(run.history.reasons.clone())), None)))
+        };
         let Some((pass, entries)) = portfolio::stage(stage) else { return unknown(&run) };
         let remembered = context
             .problem
@@ -178,7 +177,7 @@ impl<'a> Task<'a> {
                 return unknown(&run);
             }
             if way.attempt == Attempt::Large
-                && !run.history.reasons.iter().any(|why| why.starts_with(SATURATED))
+                && !run.history.reasons.iter().any(Failure::is_saturated)
             {
                 continue;
             }
@@ -239,29 +238,17 @@ fn covered(condition: &Condition, verdict: Verdict) -> Verdict {
     let summarised = condition.missing.iter().find_map(|name| Origin::of(name).summarised());
     match verdict {
         Verdict::Refuted(model) if let Some(code) = summarised => {
-            Verdict::Unknown(too_weak(code, &model))
+            Verdict::Unknown(Unknown::WeakSummary {
+                code: code.into(),
+                n: model.n,
+                is_unrolled: false,
+            })
         }
         Verdict::Refuted(model) if !condition.missing.is_empty() => {
-            let missing: Vec<String> =
-                condition.missing.iter().map(|name| format!("`{name}`")).collect();
-            let (have, missing) =
-                (if missing.len() == 1 { "has" } else { "have" }, missing.join(", "));
-            Verdict::Unknown(format!(
-                "not covered: {missing} {have} no translation to logic and may exclude the \
-                 counterexample with n = {}",
-                model.n
-            ))
+            Verdict::Unknown(Unknown::NotCovered { missing: condition.missing.clone(), n: model.n })
         }
         other => other,
     }
-}
-
-fn too_weak(code: &str, model: &Model) -> String {
-    format!(
-        "{WEAK_SUMMARY} {code} is too weak, or the condition is false: a counterexample with \
-         n = {} satisfies the summary, but is not known to be an execution",
-        model.n
-    )
 }
 
 /// What an attempt reads and changes.
@@ -293,7 +280,7 @@ impl Run<'_> {
         // succeed with new ones.
         *self.solvers = start(self.settings)?;
         self.solvers.iter_mut().for_each(|solver| solver.count_in(&effort));
-        Ok(Err(reason))
+        Ok(Err(Failure::Obstacle(reason)))
     }
     fn attempt(&mut self, attempt: Attempt, seed: u32, budget: Duration) -> Attempted {
         let Formulas { terms, assumptions, pieces, .. } = self.formulas;
@@ -314,14 +301,14 @@ impl Run<'_> {
             Attempt::Large => self.large(seed, budget),
             Attempt::Tight => {
                 match finite::tightest(terms, &formulas_of(assumptions), LARGE.from..=LARGE.to) {
-                    Some(n) => Ok(self
-                        .exactly(n, seed, budget)?
-                        .ok_or_else(|| format!("no counterexample found with n = {n}"))),
-                    None => Ok(Err("no counterexample found".into())),
+                    Some(n) => {
+                        Ok(self.exactly(n, seed, budget)?.ok_or(Failure::NoCounterexampleWith(n)))
+                    }
+                    None => Ok(Err(Failure::NoTightSize)),
                 }
             }
             Attempt::Quantified if self.context.evidence == Evidence::Certificate => {
-                Ok(Err("quantifier reasoning has no certificate".into()))
+                Ok(Err(Failure::Obstacle("quantifier reasoning has no certificate".into())))
             }
             Attempt::Quantified => {
                 self.solvers[0].reset(&solver_options(seed, budget));
@@ -356,7 +343,7 @@ impl Run<'_> {
                 let meter = self.solvers[0].effort().meter();
                 match self.core(n, seed, budget)? {
                     Some(pieces) => self.ground(&pieces, manner, seed, meter.left(budget)),
-                    None if meter.exceeds(budget) => Ok(Err(OUT_OF_TIME.into())),
+                    None if meter.exceeds(budget) => Ok(Err(Failure::OutOfTime)),
                     // Perhaps it does not hold.
                     None => self.small(n, seed, budget),
                 }
@@ -387,10 +374,11 @@ impl Run<'_> {
             Some(exact) => Verdict::Refuted(
                 finite::from_zero(terms, &exact, &formulas).map_or(exact, Box::new),
             ),
-            None => Verdict::Unknown(format!(
-                "{}; state a loop invariant with `debug_assert!` at the end of the body",
-                too_weak(&loops.join(" or "), &model)
-            )),
+            None => Verdict::Unknown(Unknown::WeakSummary {
+                code: loops.join(" or "),
+                n: model.n,
+                is_unrolled: true,
+            }),
         })
     }
 
@@ -404,16 +392,11 @@ impl Run<'_> {
     ) -> Attempted {
         let run = (formulas_of(assumptions), manner, seed);
         if self.history.runs.iter().any(|(earlier, enough)| *earlier == run && budget <= *enough) {
-            return Ok(Err(self
-                .history
-                .reasons
-                .last()
-                .cloned()
-                .unwrap_or_else(|| OUT_OF_TIME.into())));
+            return Ok(Err(self.history.reasons.last().cloned().unwrap_or(Failure::OutOfTime)));
         }
         let outcome =
             by_instances(&self.formulas.terms, assumptions, seed, manner, budget, self.solvers)?;
-        let is_saturated = outcome.as_ref().is_err_and(|why| why.starts_with(SATURATED));
+        let is_saturated = outcome.as_ref().is_err_and(Failure::is_saturated);
         self.history.runs.push((run, if is_saturated { Duration::MAX } else { budget }));
         Ok(outcome.map(Verdict::Proved))
     }
@@ -433,7 +416,7 @@ impl Run<'_> {
         )?;
         Ok(found
             .map(|model| self.refuted(model))
-            .ok_or_else(|| format!("no counterexample found with n = 1..{largest}")))
+            .ok_or(Failure::NoCounterexampleBetween(1, largest)))
     }
     /// A counterexample with `n` processes.
     fn exactly(
@@ -472,7 +455,7 @@ impl Run<'_> {
                 found => smallest = found,
             }
         }
-        Ok(smallest.ok_or_else(|| format!("no counterexample found with n = {from}..{to}")))
+        Ok(smallest.ok_or(Failure::NoCounterexampleBetween(from, to)))
     }
     fn refuted(&self, model: Box<Model>) -> Verdict {
         let Formulas { terms, assumptions, .. } = self.formulas;
@@ -523,14 +506,14 @@ fn by_quantifiers(
     terms: &Terms,
     assumptions: &[Term],
     solver: &mut Solver,
-) -> Result<Result<Method, String>, SolverError> {
+) -> Result<Result<Method, Failure>, SolverError> {
     let plain: Vec<Term> = assumptions.iter().copied().filter(|&f| !counts(terms, f)).collect();
     if plain.last() != assumptions.last() {
-        return Ok(Err("the goal contains a cardinality".into()));
+        return Ok(Err(Failure::Cardinality));
     }
     Ok(match quantified::refute(solver, &mut terms.clone(), &plain)? {
         Refutation::Unsat => Ok(Method::Quantified),
-        Refutation::GaveUp(why) => Err(format!("with quantifiers: {why}")),
+        Refutation::GaveUp(why) => Err(Failure::Quantifiers(why)),
     })
 }
 
@@ -555,7 +538,7 @@ fn by_instances(
     manner: Manner,
     budget: Duration,
     solvers: &mut [Solver; 2],
-) -> Result<Result<Method, String>, SolverError> {
+) -> Result<Result<Method, Failure>, SolverError> {
     let mut terms = terms.clone();
     let formulas = formulas_of(assumptions);
     let goal = *formulas.last().expect("the negated goal");
@@ -598,9 +581,11 @@ fn by_instances(
             facts,
             figures,
         }),
-        Outcome::Saturated => Err(format!("{SATURATED} {}", figures.level)),
-        Outcome::OutOfTime => Err(OUT_OF_TIME.into()),
-        Outcome::SolverUnknown(why) => Err(format!("the solver answered: {why}")),
+        Outcome::Saturated => Err(Failure::Saturated(figures.level)),
+        Outcome::OutOfTime => Err(Failure::OutOfTime),
+        Outcome::SolverUnknown(why) => {
+            Err(Failure::Obstacle(format!("the solver answered: {why}")))
+        }
     })
 }
 

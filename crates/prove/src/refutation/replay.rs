@@ -40,18 +40,9 @@ pub enum Replay {
 /// How many ways to resolve ties are tried for a process.
 const MOST_TIES: usize = 10_000;
 
-/// Replays the round of a counterexample, if the condition is about exactly one.
+/// Replays the round of a counterexample, if the condition is about exactly one. It gives up after
+/// `timeout`, as time on an idle machine.
 pub fn replay(
-    problem: &Problem,
-    machine: &dyn Machine,
-    condition: &Condition,
-    model: &Model,
-) -> Replay {
-    replay_within(problem, machine, condition, model, Duration::MAX)
-}
-
-/// As [`replay`], but gives up after `timeout`, as time on an idle machine.
-pub fn replay_within(
     problem: &Problem,
     machine: &dyn Machine,
     condition: &Condition,

@@ -24,7 +24,7 @@ const MAX_SYSTEMS: usize = 12;
 
 /// Gives `visit` runs with `n` processes. It returns how many phases the next run may have, if one
 /// is wanted, and is first called with an empty run. With an arbitrary coordinator, these are runs
-/// of the [scheduled](schedule::scheduled) algorithm. **No stable API.**
+/// of the [scheduled](schedule::scheduled) algorithm.
 pub fn random_runs(typed: &Typed, n: usize, visit: &mut dyn FnMut(Run) -> Option<usize>) {
     let algorithm = match typed.has_arbitrary_coordinator() {
         true => schedule::scheduled(&typed.source),

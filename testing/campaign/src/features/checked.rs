@@ -6,7 +6,9 @@
 use super::design::Bounds;
 use crate::panics::guarded;
 use heardof_check::requirement::Reason;
-use heardof_check::{Assessment, Counterexample, Monitor, Options, Report, Status, assess};
+use heardof_check::{
+    Assessment, Counterexample, Monitor, Options, Report, Status, ViolationKind, assess,
+};
 use heardof_core::ir::SpecKind;
 use heardof_core::{Interpreted, Machine};
 use std::collections::BTreeMap;
@@ -132,7 +134,7 @@ fn assessed(
 
     for violation in &assessment.report.violations {
         // No generated function can panic.
-        if violation.kind == "stuck" {
+        if violation.kind == ViolationKind::Stuck {
             return Err(format!("a step is stuck: {}", violation.explanation));
         }
         let replayed = violation.run.replay(machine);

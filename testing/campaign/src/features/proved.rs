@@ -8,8 +8,8 @@ use super::checked::{Checked, is_liveness};
 use crate::panics::guarded;
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use heardof_prove::condition::Problem;
-use heardof_prove::lower::{Lowering, lower_within};
-use heardof_prove::prove::{Proof, Settings, Verdict, prove_each};
+use heardof_prove::lower::{Lowering, lower};
+use heardof_prove::prove::{Proof, Settings, Shortcuts, Verdict, prove_each};
 use heardof_prove::requirement::{Outcome, Status};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -108,13 +108,15 @@ impl Prover<'_> {
             SpecKind::Liveness { .. } => has_liveness,
             _ => !is_liveness(&spec.kind) || is_kept(spec),
         });
-        guarded(|| lower_within(&algorithm, Duration::MAX))
+        guarded(|| lower(&algorithm, Duration::MAX))
     }
 
     fn proofs(&self, problems: &[Problem]) -> Result<Vec<Vec<Proof>>, String> {
         let mut all = vec![];
         let mut note = |_, proofs| all.push(proofs);
-        let result = guarded(|| prove_each(problems, self.settings, &|_, _| (), &mut note))?;
+        let result = guarded(|| {
+            prove_each(problems, self.settings, Shortcuts::default(), &|_, _| (), &mut note)
+        })?;
         result.map_err(|error| error.to_string())?;
 
         // A thread that panics ends the answers early.

@@ -3,7 +3,7 @@
 use super::{Fault, Findings};
 use crate::panics::guarded;
 use crate::reduced::is_one_failure;
-use heardof_check::{CheckError, Options, Report, check, induction};
+use heardof_check::{CheckError, Options, Report, ViolationKind, check, induction};
 use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Stuck};
@@ -164,7 +164,7 @@ fn without_stages(algorithm: &Algorithm, findings: &mut Findings) {
         let is_vacuous = |name: &String| {
             bare.iter()
                 .flat_map(|report| &report.violations)
-                .any(|v| v.kind == "vacuous" && v.property == *name)
+                .any(|v| v.kind == ViolationKind::Vacuous && v.property == *name)
         };
         let broken: BTreeSet<String> = verdict(&bare)
             .unwrap_or_default()
@@ -214,8 +214,11 @@ impl Explored {
                             format!("n = {n}, `{}`: {error}", violation.property),
                         ));
                     }
-                    if violation.kind != "vacuous" && !violation.explanation.contains(ILL_TYPED) {
-                        let (name, stuck) = (violation.property.clone(), violation.kind == "stuck");
+                    if violation.kind != ViolationKind::Vacuous
+                        && !violation.explanation.contains(ILL_TYPED)
+                    {
+                        let (name, stuck) =
+                            (violation.property.clone(), violation.kind == ViolationKind::Stuck);
                         let needs = if violation.run.rounds.is_empty() { FIRST } else { REACHED };
                         self.broken.insert(Broken {
                             name,

@@ -8,11 +8,11 @@ use heardof_certify::check_condition;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::Interpreted;
 use heardof_prove::certificate;
-use heardof_prove::condition::{Condition, Problem};
+use heardof_prove::condition::{Condition, Problem, Uncovered};
 use heardof_prove::crosscheck::{Options, cross_check};
-use heardof_prove::lower::{Lowering, lower_within};
+use heardof_prove::lower::{Lowering, lower};
 use heardof_prove::origin::Origin;
-use heardof_prove::prove::{Proof, Settings, Verdict, prove, prove_each};
+use heardof_prove::prove::{Proof, Settings, Shortcuts, Unknown, Verdict, prove, prove_each};
 use heardof_prove::refutation::{Replay, replay};
 use heardof_prove::term::Terms;
 use heardof_prove::vacuity::{Consistency, consistency};
@@ -32,7 +32,7 @@ impl Judge {
     pub(super) fn problems(&self, all: &mut [Judged<'_>]) -> Vec<(Problem, Vec<Proof>)> {
         let mut problems = vec![];
         for (algorithm, _, findings) in all.iter_mut() {
-            let lowering = guarded(|| lower_within(algorithm, Duration::MAX));
+            let lowering = guarded(|| lower(algorithm, Duration::MAX));
             lowering.iter().for_each(|lowering| cross_checked(algorithm, lowering, findings));
             problems.push(lowering.map(|lowering| lowering.problem).unwrap_or_else(|panic| {
                 findings.faults.push(Fault::new("prove panics", panic));
@@ -43,8 +43,10 @@ impl Judge {
             Settings { solver: self.solver.clone(), seed: 0, timeout: self.timeout, threads: 1 };
         let together = guarded(|| {
             let mut proofs = vec![];
-            prove_each(&problems, &settings, &|_, _| (), &mut |_, found| proofs.push(found))
-                .map(|()| proofs)
+            prove_each(&problems, &settings, Shortcuts::default(), &|_, _| (), &mut |_, found| {
+                proofs.push(found)
+            })
+            .map(|()| proofs)
         });
         if let Ok(Ok(proofs)) = together {
             // A thread that panics ends the answers early.
@@ -94,7 +96,7 @@ impl Judge {
                         let kind = "an inferred loop invariant is not inductive";
                         findings.faults.push(Fault::new(kind, &condition.name));
                     }
-                    match guarded(|| replay(problem, &machine, condition, model)) {
+                    match guarded(|| replay(problem, &machine, condition, model, Duration::MAX)) {
                         Ok(Replay::Same) => findings.figures.replayed += 1,
                         Ok(Replay::Not(_)) => {}
                         Ok(Replay::Different(how)) => {
@@ -127,12 +129,13 @@ impl Judge {
     fn not_vacuous(&self, problem: &Problem, proofs: &[Proof]) -> Vec<Proof> {
         let settings =
             Settings { solver: self.solver.clone(), seed: 0, timeout: self.timeout, threads: 1 };
-        let found = guarded(|| consistency(problem, &settings));
+        let found = guarded(|| consistency(problem, &settings, &|_, _| ()));
         let Ok(Ok(found)) = found else { return proofs.to_vec() };
         let judged = |(proof, found): (&Proof, &Consistency)| match found {
-            Consistency::Contradictory => {
-                Proof { verdict: Verdict::Unknown("vacuous".into()), ..proof.clone() }
-            }
+            Consistency::Contradictory => Proof {
+                verdict: Verdict::Unknown(Unknown::Stopped("vacuous".into())),
+                ..proof.clone()
+            },
             _ => proof.clone(),
         };
         proofs.iter().zip(&found).map(judged).collect()
@@ -223,10 +226,7 @@ impl Claims<'_> {
     fn all(&self, beginnings: &[&str]) -> bool {
         let begins = |name: &str| beginnings.iter().any(|beginning| name.starts_with(beginning));
         // The reason stands behind the name, which may be that of all such conditions.
-        let gap = |gap: &String| {
-            gap.starts_with("everything")
-                || begins(&format!("{}/", gap.split(':').next().unwrap_or_default()))
-        };
+        let gap = |gap: &Uncovered| gap.is_total() || begins(&format!("{}/", gap.name));
         self.proofs.iter().filter(|proof| begins(&proof.name)).all(is_proved)
             && !self.problem.uncovered.iter().any(gap)
     }
@@ -242,9 +242,7 @@ impl Claims<'_> {
             let owed = name.strip_prefix("defined/").and_then(|rest| rest.split(':').next());
             owed.and_then(|of| of.split('/').next_back()).is_some_and(is_it)
         };
-        let gap = |gap: &String| {
-            gap.starts_with("everything") || about(gap) || gap.split(':').next() == Some(function)
-        };
+        let gap = |gap: &Uncovered| gap.is_total() || about(&gap.name) || gap.name == function;
         self.proofs.iter().filter(|proof| about(&proof.name)).all(is_proved)
             && !self.problem.uncovered.iter().any(gap)
     }
@@ -279,9 +277,7 @@ impl Claims<'_> {
             .iter()
             .any(|proof| proof.name.starts_with("liveness/") && about(&proof.name));
         // The reason stands behind the name.
-        let gap = |gap: &String| {
-            gap.starts_with("everything") || gap.split(':').next().is_some_and(about)
-        };
+        let gap = |gap: &Uncovered| gap.is_total() || about(&gap.name);
         those.peek().is_some()
             && those.all(is_proved)
             && !self.problem.uncovered.iter().any(gap)

@@ -18,8 +18,9 @@ use super::{End, Event, Origin, Search, Strategies, guidance};
 use crate::limits::{Cause, Signals};
 use crate::options::CheckError;
 use crate::run::batch::Batch;
-use crate::run::{Monitor, Violation, smallest_of_each};
+use crate::run::{Monitor, smallest_of_each};
 use crate::scope::Scope;
+use crate::violation::Violation;
 use crate::work::PER_SECOND;
 use std::sync::atomic::AtomicBool;
 

@@ -1,5 +1,5 @@
 //! Plans the search for the steps of a test suite: all runs of few phases first, then random walks
-//! that grow longer. The result depends on the budget, and not on the clock. **No stable API.**
+//! that grow longer. The result depends on the budget, and not on the clock.
 //!
 //! Example: for Raft it shows every step of three phases with three processes, and samples longer
 //! runs with up to five.
@@ -18,7 +18,8 @@ use crate::options::{CheckError, Options, Values};
 use crate::quorums::boundaries;
 use crate::run::batch::{Batch, Worker};
 use crate::run::cases::{Size, admissible, cases, input_values};
-use crate::run::{Violation, facts, too_large};
+use crate::run::{facts, too_large};
+use crate::violation::Violation;
 use crate::walk::{Random, Surveyor, Walker, inputs};
 use crate::work::{Meter, Metered, PER_SECOND};
 use heardof_core::machine::{Interpreted, Machine};

@@ -1,4 +1,4 @@
-//! Executes an algorithm that is about to be called proved. **No stable API.**
+//! Executes an algorithm that is about to be called proved.
 //!
 //! A trial has three parts: a short search, the same with the most extreme inputs and parameters,
 //! and a few long runs. It can find a violation, and never establishes anything.
@@ -9,14 +9,16 @@
 use super::schedule::Schedule;
 use super::walks::{Style, episode};
 use super::{MAX_ADDED_N, Search, Strategies, search_batch};
+use crate::ViolationKind;
 use crate::coordinators::explored_machine;
 use crate::domain::Widened;
 use crate::options::{CheckError, Options, Values};
 use crate::requirement::{Reason, Status};
 use crate::run::batch::Batch;
 use crate::run::cases::admissible;
-use crate::run::{Monitor, Violation, facts};
+use crate::run::{Monitor, facts};
 use crate::text::Facts;
+use crate::violation::Violation;
 use crate::walk::{Random, Regime};
 use heardof_core::Datum;
 use heardof_core::ir::adversary::given_request;
@@ -96,7 +98,7 @@ impl Trial {
             tried.errors.extend(result.err());
 
             // Whether runs exist is the question of the witnesses.
-            tried.violations.retain(|violation| violation.kind != "vacuous");
+            tried.violations.retain(|violation| violation.kind != ViolationKind::Vacuous);
             if !tried.violations.is_empty() {
                 break;
             }

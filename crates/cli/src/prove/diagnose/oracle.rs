@@ -79,8 +79,7 @@ impl<'a> Oracle<'a> {
         shortcuts.early_quantifiers = true;
         let mut proofs = vec![];
         let keep = &mut |_, found| proofs = found;
-        let searched =
-            prove::prove_each_with(&[problem], &self.settings, shortcuts, &|_, _| (), keep);
+        let searched = prove::prove_each(&[problem], &self.settings, shortcuts, &|_, _| (), keep);
         let Some(proof) = searched.ok().and(proofs.pop()) else { return false };
         if matches!(proof.verdict, Verdict::Unknown(_)) && !proof.has_weak_summary() {
             self.timeouts_left -= 1;

@@ -2,7 +2,7 @@ use super::*;
 use crate::page::diagram;
 use heardof_algorithms::published::{BenOrTwoVotes, OtrWeakMostOften, TwoPhaseCommitTimeout};
 use heardof_algorithms::{LastVoting, OneThirdRule};
-use heardof_check::{Counterexample, Options};
+use heardof_check::{Counterexample, Options, ViolationKind};
 use heardof_core::Map;
 use heardof_core::describe::Described;
 use heardof_core::machine::Native;
@@ -116,12 +116,7 @@ fn what_is_not_what_was_sent_is_marked_and_byzantine_processes_have_no_states() 
         byzantine,
         stuck: None,
     };
-    let found = Violation {
-        property: "agreement".into(),
-        kind: "property",
-        explanation: String::new(),
-        run,
-    };
+    let found = Violation::new("agreement".into(), ViolationKind::Property, String::new(), run);
     let run = violation(&machine, &found).expect("no step is stuck");
 
     let heard: Vec<(&str, bool)> =

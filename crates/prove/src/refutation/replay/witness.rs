@@ -23,7 +23,6 @@ use heardof_lean::SortedSet;
 /// The state of a counterexample, and its round. What no formula mentions has the least value of
 /// its type.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Witness {
     /// The state before the round. No run needs to reach it.
     pub state: SystemData,

@@ -1,0 +1,86 @@
+//! What a check has found to be wrong, with the run that shows it.
+//!
+//! Example: a run in which two processes decide differently is a [`Violation`] of the
+//! [`ViolationKind::Property`] `agreement`.
+
+use crate::counterexample::Counterexample;
+use heardof_core::Pid;
+use std::fmt;
+
+/// A violation with a run that shows it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Violation {
+    /// The name of what is violated, `validity` say, or `stuck`.
+    pub property: String,
+    /// How it is violated.
+    pub kind: ViolationKind,
+    /// In words.
+    pub explanation: String,
+    /// The run.
+    pub run: Counterexample,
+    /// The first round of the loop, if the run never terminates: the states after the last round
+    /// are those before this one.
+    pub loop_start: Option<usize>,
+    /// The process that `ready` blocks in the good round after the run.
+    pub blocked: Option<Pid>,
+    /// For a vacuous specification, the assumptions that nothing satisfies.
+    pub unsatisfied: Vec<String>,
+}
+
+/// How a claim is violated. The order of the variants breaks ties in a report.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum ViolationKind {
+    /// A state that satisfies the invariants, and may be unreachable, breaks a claim.
+    Induction,
+    /// A run breaks an invariant.
+    Invariant,
+    /// A step of a run breaks a lemma.
+    Lemma,
+    /// Good phases do not lead to a stage of progress, or to termination.
+    Liveness,
+    /// A run breaks a property.
+    Property,
+    /// A function has no result, because it panics.
+    Stuck,
+    /// Nothing satisfies the assumptions, so there is no run to show.
+    Vacuous,
+}
+
+impl Violation {
+    /// A violation by a finite run.
+    pub fn new(
+        property: String,
+        kind: ViolationKind,
+        explanation: String,
+        run: Counterexample,
+    ) -> Violation {
+        let (loop_start, blocked, unsatisfied) = Default::default();
+        Violation { property, kind, explanation, run, loop_start, blocked, unsatisfied }
+    }
+
+    /// Whether it violates the function `name`, or finds that assumption unsatisfiable.
+    pub(crate) fn blames(&self, name: &str) -> bool {
+        self.property == name || self.unsatisfied.iter().any(|assumption| assumption == name)
+    }
+}
+
+impl ViolationKind {
+    /// Its name in reports and in JSON.
+    pub fn word(self) -> &'static str {
+        match self {
+            ViolationKind::Induction => "induction",
+            ViolationKind::Invariant => "invariant",
+            ViolationKind::Lemma => "lemma",
+            ViolationKind::Liveness => "liveness",
+            ViolationKind::Property => "property",
+            ViolationKind::Stuck => "stuck",
+            ViolationKind::Vacuous => "vacuous",
+        }
+    }
+}
+
+impl fmt::Display for ViolationKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.word())
+    }
+}
