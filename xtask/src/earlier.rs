@@ -5,8 +5,8 @@
 //! cargo test -p heardof-store -p heardof-upgrade upgrade -- --ignored
 //! ```
 
-use crate::cache::{Cache, lock};
-use crate::files::{at, copy, write};
+use crate::cache::{self, lock};
+use crate::files::{at, copy, output, write};
 use crate::history::{LAST_RELEASE, extract};
 use crate::manifest;
 use crate::production::finish;
@@ -38,8 +38,9 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
     let read = |path| fs::read(root.join(path)).map_err(at(Path::new(path)));
     let replicas = REPLICAS.into_iter().map(read).collect::<Result<Vec<_>, _>>()?;
 
-    let inputs = (LAST_RELEASE.commit, BUILD, &replicas);
-    let entry = Cache::open(root)?.entry("programs", inputs, |entry| {
+    let toolchain = output(Command::new("rustc").arg("-vV").current_dir(root))?;
+    let inputs = (toolchain, LAST_RELEASE.commit, BUILD, &replicas);
+    let entry = cache::entry(&cache::directory(root), "programs", inputs, |entry| {
         eprintln!("earlier: building {}", LAST_RELEASE.name);
         let sources = directory.join("sources");
         extract(root, LAST_RELEASE, &sources)?;

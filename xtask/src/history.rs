@@ -1,9 +1,8 @@
 //! The last release, and its sources from the Git history. `earlier` builds its programs, and
 //! `documented` checks those in its documents.
 
-use crate::files::{at, empty_directory, write};
+use crate::files::empty_directory;
 use crate::production::finish;
-use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -46,23 +45,7 @@ pub fn extract(root: &Path, release: Release, directory: &Path) -> Result<(), St
     )?;
     // `-m` gives the files the current time. With the time of their commit, Cargo would take the
     // artifacts of another release in the same target directory for up to date.
-    finish(Command::new("tar").args(["-xmf", "sources.tar"]).current_dir(directory))?;
-    share_libc(root, directory)
-}
-
-/// Locks the `libc` of the working tree. Another patch version would compile `ring`, `rustls` and
-/// every other dependent once more.
-fn share_libc(root: &Path, sources: &Path) -> Result<(), String> {
-    let read = |directory: &Path| {
-        let path = directory.join("Cargo.lock");
-        let lock = fs::read_to_string(&path).map_err(at(&path))?;
-        let libc = lock.split("\n\n").find(|entry| entry.contains("\nname = \"libc\"\n"));
-        let libc = libc.ok_or("libc is not locked").map_err(at(&path))?.to_string();
-        Ok::<_, String>((lock, libc))
-    };
-    let (_, ours) = read(root)?;
-    let (lock, theirs) = read(sources)?;
-    write(&sources.join("Cargo.lock"), lock.replace(&theirs, &ours))
+    finish(Command::new("tar").args(["-xmf", "sources.tar"]).current_dir(directory))
 }
 
 #[cfg(test)]

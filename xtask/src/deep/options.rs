@@ -14,7 +14,6 @@ Parts [default: all]:
   fuzz         Runs every target in fuzz/ (needs a C++ compiler)
   algorithms   Compares every algorithm of the catalogue with its compiled code
   repetitions  Runs the slow tests with all the repetitions of which CI takes a sample
-  releases     Upgrades from the last release and returns to it, under a longer load than in CI
   users        Installs the packages, and compares the proof records of all test data with
                their compiled crates
   conformance  Tests the leader election of the `raft` crate against its model
@@ -40,20 +39,18 @@ pub enum Part {
     Fuzz,
     Algorithms,
     Repetitions,
-    Releases,
     Users,
     Conformance,
     Benches,
 }
 
 impl Part {
-    const ALL: [Part; 9] = [
+    const ALL: [Part; 8] = [
         Part::Canaries,
         Part::Campaigns,
         Part::Fuzz,
         Part::Algorithms,
         Part::Repetitions,
-        Part::Releases,
         Part::Users,
         Part::Conformance,
         Part::Benches,

@@ -102,10 +102,9 @@ pub fn steps(root: &Path, options: &Options) -> Result<Vec<Step>, String> {
             (Part::Algorithms, false) => algorithms(&cargo),
             (Part::Algorithms, true) => check_algorithms(&cargo),
             (Part::Repetitions, false) => repetitions(&cargo),
-            (Part::Releases, false) => releases(&cargo),
             (Part::Users, false) => users(&cargo),
             (Part::Conformance, false) => conformance(&cargo),
-            (Part::Repetitions | Part::Releases | Part::Users | Part::Conformance, true) => vec![],
+            (Part::Repetitions | Part::Users | Part::Conformance, true) => vec![],
             (Part::Benches, false) => check(&cargo, BENCHES, "--locked --all-features"),
             // The feature adds only the program of openraft, and many dependencies.
             (Part::Benches, true) => check(&cargo, BENCHES, "--locked"),
@@ -197,25 +196,15 @@ fn repetitions(cargo: &Cargo) -> Works {
     let test = |rest| {
         let mut command = cargo.command(&format!("test --locked --profile slow --tests {rest}"));
         command.env("HEARDOF_DEEP", "1").env("CI", "false");
+        command.env("HEARDOF_EARLIER", cargo.root.join(earlier::DIRECTORY));
         command
     };
 
-    let build = test("--no-run");
-    let tests = test("--no-fail-fast -- --ignored");
-    vec![solver(cargo), ("build".into(), Work::Setup(build)), ("test".into(), Work::Test(tests))]
-}
-
-fn releases(cargo: &Cargo) -> Works {
-    let mut upgrades = cargo.command(
-        "test --locked --profile slow --no-fail-fast --test service --test rolling -- --ignored \
-         upgrade",
-    );
-    upgrades.env("HEARDOF_EARLIER", cargo.root.join(earlier::DIRECTORY));
-    upgrades.env("HEARDOF_DEEP", "1");
-
     vec![
-        ("build".into(), Work::Setup(cargo.command("run --quiet -p xtask -- earlier"))),
-        ("upgrades".into(), Work::Test(upgrades)),
+        solver(cargo),
+        ("earlier".into(), Work::Setup(cargo.command("run --quiet -p xtask -- earlier"))),
+        ("build".into(), Work::Setup(test("--no-run"))),
+        ("test".into(), Work::Test(test("--no-fail-fast -- --ignored"))),
     ]
 }
 
