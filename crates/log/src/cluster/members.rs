@@ -2,6 +2,7 @@
 //! next slot on, the members form a new cluster, whose processes ignore those of the old one.
 
 use super::PROTOCOL;
+use heardof_net::Address;
 use std::fmt::{self, Write as _};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -152,9 +153,58 @@ impl Change {
     }
 }
 
+/// The answer to a [`Change`]. Its text travels to other replicas and to operators.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum ChangeReply {
+    /// The members are as requested.
+    Done(Members),
+    /// The caller is to repeat its request.
+    Wait,
+    /// The replica with this client address proposes changes.
+    Redirect(Address),
+    Refused(String),
+}
+
+impl ChangeReply {
+    /// An unknown text counts as [`Wait`](ChangeReply::Wait).
+    pub(crate) fn parse(text: &str) -> ChangeReply {
+        match text.split_once(' ') {
+            Some(("error", why)) => ChangeReply::Refused(why.into()),
+            Some(("ask", leader)) => {
+                leader.parse().map_or(ChangeReply::Wait, ChangeReply::Redirect)
+            }
+            _ => Members::parse(text).map_or(ChangeReply::Wait, ChangeReply::Done),
+        }
+    }
+}
+
+impl fmt::Display for ChangeReply {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ChangeReply::Done(members) => members.fmt(f),
+            ChangeReply::Wait => f.write_str("wait"),
+            ChangeReply::Redirect(leader) => write!(f, "ask {leader}"),
+            ChangeReply::Refused(why) => write!(f, "error {why}"),
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn replies_keep_their_texts() {
+        let members = Members::first(&[address(1)], &[address(11)]);
+        for (text, reply) in [
+            (&*members.to_string(), ChangeReply::Done(members)),
+            ("wait", ChangeReply::Wait),
+            ("ask 127.0.0.1:11", ChangeReply::Redirect(address(11).into())),
+            ("error no disks", ChangeReply::Refused("no disks".into())),
+        ] {
+            assert_eq!((reply.to_string(), ChangeReply::parse(text)), (text.into(), reply));
+        }
+    }
 
     fn address(port: u16) -> SocketAddr {
         ([127, 0, 0, 1], port).into()

@@ -183,7 +183,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             (Message::AskMembers, _) => self.answer_members(from),
             (Message::Members(members), Some(who)) => self.heard_members(who, &members),
             (Message::ChangeMembers(request), _) => {
-                let reply = self.change_members(request);
+                let reply = self.change_members(request).to_string();
                 self.connections.send(from, &Message::Text(&reply));
             }
             (Message::AskVersion, _) => self.connections.send(from, &Message::Version),

@@ -6,7 +6,7 @@
 //! [ticket](crate::cluster::standing::Ticket) lets it continue after a crash at any point.
 
 use super::{Protocol, Server};
-use crate::cluster::members::{CHANGE_TIMEOUT, Change};
+use crate::cluster::members::{CHANGE_TIMEOUT, Change, ChangeReply};
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
@@ -118,10 +118,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     /// A member has answered a request to change the members with something else than the members.
     pub(super) fn heard_reply(&mut self, reply: &str) {
-        let Some(why) = reply.strip_prefix("error ") else { return };
-        self.operations.refuse_removals(why);
+        let ChangeReply::Refused(why) = ChangeReply::parse(reply) else { return };
+        self.operations.refuse_removals(&why);
         if self.joining.has_asked {
-            self.replica.fail(ReplicaError::JoinRefused(why.into()));
+            self.replica.fail(ReplicaError::JoinRefused(why));
         }
     }
 }

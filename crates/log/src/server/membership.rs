@@ -3,7 +3,7 @@
 
 use super::catch_up::SETTLED;
 use super::{Protocol, Server};
-use crate::cluster::members::{CHANGE_TIMEOUT, Member, Members};
+use crate::cluster::members::{CHANGE_TIMEOUT, ChangeReply, Member, Members};
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
@@ -103,7 +103,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         if who == self.me.index() { self.health.is_ready } else { !self.table.is_unready(who) }
     }
 
-    pub(super) fn change_members(&mut self, request: &str) -> String {
+    pub(super) fn change_members(&mut self, request: &str) -> ChangeReply {
         let leader = self.proposer_of_changes();
         if leader != self.me {
             self.replica.demand_progress();
@@ -112,17 +112,18 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 .list
                 .get(leader.index())
                 .and_then(|peer| peer.endpoints.clients.address());
-            return address.map_or("wait".into(), |address| format!("ask {address}"));
+            return address.map_or(ChangeReply::Wait, ChangeReply::Redirect);
         }
         if !self.replica.is_member() && !self.replica.has_left_epoch() {
-            return "wait".into();
+            return ChangeReply::Wait;
         }
         match self.requested_members(request) {
-            Err(refusal) => format!("error {refusal}"),
-            Ok(None) => self.replica.members().to_string(),
+            Err(refusal) => ChangeReply::Refused(refusal.to_string()),
+            Ok(None) => ChangeReply::Done(self.replica.members().clone()),
             Ok(Some(next)) if let Some(why) = self.ordering_excludes(&next) => {
                 let name = self.replica.segment().ordering.name();
-                format!("error {name}: {why}; to pass through that size, switch to the slots first")
+                let advice = "to pass through that size, switch to the slots first";
+                ChangeReply::Refused(format!("{name}: {why}; {advice}"))
             }
             Ok(Some(next)) => {
                 // Without a majority of the present members the change could be decided long after
@@ -139,7 +140,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                     self.changes.requested_at = self.now;
                     self.replica.change(next);
                 }
-                "wait".into()
+                ChangeReply::Wait
             }
         }
     }

@@ -11,7 +11,7 @@
 use super::transfer::{STALL_TIMEOUT, StateSender, StateSource};
 use super::{Protocol, Server};
 use crate::backup::Writer;
-use crate::cluster::members::{CHANGE_TIMEOUT, Change};
+use crate::cluster::members::{CHANGE_TIMEOUT, Change, ChangeReply};
 use crate::config::settings::{Settings, StopCondition};
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
@@ -290,8 +290,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         }
         let request = Change::Remove(identity).request();
         // At a follower this makes the members replace a silent leader.
-        if let Some(why) = self.change_members(&request).strip_prefix("error ") {
-            return fail(OperationError::Refused(why.into()));
+        if let ChangeReply::Refused(why) = self.change_members(&request) {
+            return fail(OperationError::Refused(why));
         }
         if leader != self.me {
             self.ask([leader.index()], clients, &Message::ChangeMembers(&request));
