@@ -69,7 +69,9 @@ fn declaration(name: &str, path: &Path) -> String {
         .split_once("pub const WHY")
         .and_then(|(_, rest)| rest.split_once("\";"))
         .unwrap_or_else(|| panic!("{name}: expected `pub const WHY: &str = \"..\";`"));
-    format!("#[doc(hidden)]\npub mod {name} {{ pub const WHY{why}\"; }}\n")
+    format!(
+        "/// A wrong variant.\npub mod {name} {{\n/// What is wrong.\npub const WHY{why}\"; }}\n"
+    )
 }
 
 /// The text of the variant `name`.

@@ -1,5 +1,6 @@
 //! The algorithms that the log links, so that an application compiles no others.
 //! `heardof-algorithms` re-exports them: for example, `heardof_algorithms::Raft` is [`Raft`].
+//! This crate is internal, and has no stable API.
 //!
 //! The files are links to those of the catalogue. A package contains copies.
 

@@ -2,27 +2,50 @@
 //! has to know them.
 //!
 //! The rows have the form of those in `table.rs`. The only effect is `ASSIGNS`: the receiver is
-//! `&mut self`. The expansions are in `heardof-core`, in `ir/typed/expand`.
-
-/// Declares the operations of 0.1.2, and the given further ones. The enums in the root of the
-/// crate are exhaustive and must not gain a variant, so new operations go into `current.rs`.
-#[rustfmt::skip]
-macro_rules! derived { (
-    functions { $($functions:tt)* }
-    of_vec { $($of_vec:tt)* }
-    of_iterator { $($of_iterator:tt)* }
-    of_option { $($of_option:tt)* }
-    of_value { $($of_value:tt)* }
-    of_mailbox { $($of_mailbox:tt)* }
-    of_btree_set { $($of_btree_set:tt)* }
-    of_btree_map { $($of_btree_map:tt)* }
-    groups { $($groups:tt)* }
-) => {
+//! `&mut self`. The expansions are in `heardof-ir`, in `typed/expand`.
 
 use crate::Bound::{Collects, Iterable, Number, Ordered, Same, Storable};
 use crate::Parameter::{Arg, Array, Closure};
 use crate::Type::*;
-use crate::{Effects, Signature};
+use crate::signature::result;
+use crate::{DURATION, Effects, ORDERING, Signature, Type, U64, U128};
+
+/// The module of `Duration`. The rows of its functions have this prefix, so that a user's type of
+/// that name keeps its own functions.
+pub const TIME: &str = "time::";
+
+/// The row of `Duration::from_secs` and its like, by that name.
+pub fn duration_function(name: &str) -> Option<Derived> {
+    Derived::ALL.iter().copied().find(|op| op.name().strip_prefix(TIME) == Some(name))
+}
+
+/// The methods of iterators that also apply to a `Set`, such as the result of `keys`. `$copied`
+/// stands for `copied` and `cloned`.
+pub const ITERATOR_METHODS_OF_SET: &[&str] = &[
+    "$copied",
+    "chain",
+    "collect",
+    "enumerate",
+    "filter_map",
+    "find",
+    "find_map",
+    "flat_map",
+    "fold",
+    "max_by_key",
+    "min_by_key",
+    "next",
+    "position",
+    "rev",
+    "skip",
+    "sum",
+    "take",
+    "zip",
+];
+
+/// `Result<A, B>`, and the same with `C` for the value or the error.
+const RESULT: Type = result(&Pair(&A, &B));
+const NEW_VALUE: Type = result(&Pair(&C, &B));
+const NEW_ERROR: Type = result(&Pair(&A, &C));
 
 table! {
     /// An operation that expands to primitives.
@@ -39,7 +62,9 @@ table! {
         BTreeSetFrom "BTreeSet::from" (Array(A)) -> BTreeSet(&A), [Storable(A)], [];
         BTreeMapNew "BTreeMap::new" () -> BTreeMap(&A, &B), [], [];
         BTreeMapFrom "BTreeMap::from" (Array(Pair(&A, &B))) -> BTreeMap(&A, &B), [], [];
-        $($functions)*
+        VecFrom "Vec::from" (Array(A)) -> Seq(&A), [Storable(A)], [];
+        SetFrom "Set::from" (Array(A)) -> Set(&A), [Storable(A)], [];
+        MapFrom "Map::from" (Array(Pair(&A, &B))) -> Map(&A, &B), [], [];
     }
 
     /// A method of a sequence: a `Vec`, a slice or an array.
@@ -78,7 +103,10 @@ table! {
         Element "$element" (Arg(Usize)) -> A, [], [];
         SliceFrom "$slice-from" (Arg(Usize)) -> Seq(&A), [], [];
         GetSlice "$get-slice" (Arg(Usize), Arg(Usize)) -> Opt(&Seq(&A)), [], [];
-        $($of_vec)*
+        SortBy "sort_by" (Closure(&[Ref(&A), Ref(&A)], ORDERING)) -> Unit, [], [ASSIGNS];
+        SortUnstableBy "sort_unstable_by" (Closure(&[Ref(&A), Ref(&A)], ORDERING)) -> Unit,
+            [], [ASSIGNS];
+        GetSliceInclusive "$get-slice-inclusive" (Arg(Usize), Arg(Usize)) -> Opt(&Seq(&A)), [], [];
         GetSliceFrom "$get-slice-from" (Arg(Usize)) -> Opt(&Seq(&A)), [], [];
         Drain "$drain" (Arg(Usize), Arg(Usize)) -> Iter(&A), [], [ASSIGNS];
         DrainFrom "$drain-from" (Arg(Usize)) -> Iter(&A), [], [ASSIGNS];
@@ -99,7 +127,9 @@ table! {
         NextBack "next_back" () -> Opt(&A), [], [];
         Reduce "reduce" (Closure(&[A, A], A)) -> Opt(&A), [], [];
         Collect "collect" () -> B, [Collects(B, A)], [];
-        $($of_iterator)*
+        MaxBy "max_by" (Closure(&[Ref(&A), Ref(&A)], ORDERING)) -> Opt(&A), [], [];
+        MinBy "min_by" (Closure(&[Ref(&A), Ref(&A)], ORDERING)) -> Opt(&A), [], [];
+        Copied "$copied" () -> Iter(&A), [], [];
         Contains "contains" (Arg(Ref(&A))) -> Bool, [], [];
         IsEmpty "is_empty" () -> Bool, [], [];
     }
@@ -119,7 +149,9 @@ table! {
         IntoIter "into_iter" () -> Iter(&A), [], [];
         Take "take" () -> Opt(&A), [], [ASSIGNS];
         Replace "replace" (Arg(A)) -> Opt(&A), [], [ASSIGNS];
-        $($of_option)*
+        OkOr "ok_or" (Arg(B)) -> RESULT, [Storable(B)], [];
+        OkOrElse "ok_or_else" (Closure(&[], B)) -> RESULT, [Storable(B)], [];
+        Transpose "transpose" () -> result(&Pair(&Opt(&C), &B)), [Same(A, NEW_VALUE)], [];
     }
 
     /// A method or an operator of `bool`.
@@ -142,7 +174,8 @@ table! {
     /// A method of `Ord`.
     Value(StdValue) on Some(A) => {
         Clamp "clamp" (Arg(A), Arg(A)) -> A, [Ordered(A)], [];
-        $($of_value)*
+        Cmp "cmp" (Arg(Ref(&A))) -> ORDERING, [Ordered(A)], [];
+        CloneFrom "clone_from" (Arg(Ref(&A))) -> Unit, [], [ASSIGNS];
     }
 
     /// A method of `Mailbox`.
@@ -150,10 +183,97 @@ table! {
         Iter "iter" () -> Iter(&Pair(&Pid, &Ref(&A))), [], [];
         Values "values" () -> Iter(&Ref(&A)), [], [];
         Filter "filter" (Closure(&[Ref(&A)], Bool)) -> Mailbox(&A), [], [];
-        $($of_mailbox)*
+        Get "get" (Arg(Pid)) -> Opt(&Ref(&A)), [], [];
+        ContainsKey "contains_key" (Arg(Ref(&Pid))) -> Bool, [], [];
     }
 
-    $($groups)*
+    /// A method of `Result`.
+    Result(StdResult) on Some(RESULT) => {
+        IsOk "is_ok" () -> Bool, [], [];
+        IsErr "is_err" () -> Bool, [], [];
+        IsOkAnd "is_ok_and" (Closure(&[A], Bool)) -> Bool, [], [];
+        IsErrAnd "is_err_and" (Closure(&[B], Bool)) -> Bool, [], [];
+        Ok "ok" () -> Opt(&A), [], [];
+        Err "err" () -> Opt(&B), [], [];
+        Map "map" (Closure(&[A], C)) -> NEW_VALUE, [Storable(C)], [];
+        MapErr "map_err" (Closure(&[B], C)) -> NEW_ERROR, [Storable(C)], [];
+        MapOr "map_or" (Arg(C), Closure(&[A], C)) -> C, [], [];
+        MapOrElse "map_or_else" (Closure(&[B], C), Closure(&[A], C)) -> C, [], [];
+        And "and" (Arg(NEW_VALUE)) -> NEW_VALUE, [], [];
+        AndThen "and_then" (Closure(&[A], NEW_VALUE)) -> NEW_VALUE, [], [];
+        Or "or" (Arg(NEW_ERROR)) -> NEW_ERROR, [], [];
+        OrElse "or_else" (Closure(&[B], NEW_ERROR)) -> NEW_ERROR, [], [];
+        Unwrap "unwrap" () -> A, [], [];
+        UnwrapErr "unwrap_err" () -> B, [], [];
+        UnwrapOr "unwrap_or" (Arg(A)) -> A, [], [];
+        UnwrapOrElse "unwrap_or_else" (Closure(&[B], A)) -> A, [], [];
+        UnwrapOrDefault "unwrap_or_default" () -> A, [], [];
+        Flatten "flatten" () -> NEW_VALUE, [Same(A, NEW_VALUE)], [];
+        Transpose "transpose" () -> Opt(&NEW_VALUE), [Same(A, Opt(&C))], [];
+        Iter "iter" () -> Iter(&Ref(&A)), [], [];
+        IntoIter "into_iter" () -> Iter(&A), [], [];
+    }
+
+    /// A function or a constant of `Duration`.
+    NewDuration(StdNewDuration) on None => {
+        Zero "time::Duration::ZERO" () -> DURATION, [], [];
+        Max "time::Duration::MAX" () -> DURATION, [], [];
+        New "time::Duration::new" (Arg(U64), Arg(U32)) -> DURATION, [], [];
+        FromHours "time::Duration::from_hours" (Arg(U64)) -> DURATION, [], [];
+        FromMins "time::Duration::from_mins" (Arg(U64)) -> DURATION, [], [];
+        FromSecs "time::Duration::from_secs" (Arg(U64)) -> DURATION, [], [];
+        FromMillis "time::Duration::from_millis" (Arg(U64)) -> DURATION, [], [];
+        FromMicros "time::Duration::from_micros" (Arg(U64)) -> DURATION, [], [];
+        FromNanos "time::Duration::from_nanos" (Arg(U64)) -> DURATION, [], [];
+    }
+
+    /// A method of `Duration`.
+    Duration(StdDuration) on Some(DURATION) => {
+        IsZero "is_zero" () -> Bool, [], [];
+        AsSecs "as_secs" () -> U64, [], [];
+        AsMillis "as_millis" () -> U128, [], [];
+        AsMicros "as_micros" () -> U128, [], [];
+        AsNanos "as_nanos" () -> U128, [], [];
+        SubsecMillis "subsec_millis" () -> U32, [], [];
+        SubsecMicros "subsec_micros" () -> U32, [], [];
+        SubsecNanos "subsec_nanos" () -> U32, [], [];
+        AbsDiff "abs_diff" (Arg(DURATION)) -> DURATION, [], [];
+        CheckedAdd "checked_add" (Arg(DURATION)) -> Opt(&DURATION), [], [];
+        CheckedSub "checked_sub" (Arg(DURATION)) -> Opt(&DURATION), [], [];
+        CheckedMul "checked_mul" (Arg(U32)) -> Opt(&DURATION), [], [];
+        CheckedDiv "checked_div" (Arg(U32)) -> Opt(&DURATION), [], [];
+        SaturatingAdd "saturating_add" (Arg(DURATION)) -> DURATION, [], [];
+        SaturatingSub "saturating_sub" (Arg(DURATION)) -> DURATION, [], [];
+        SaturatingMul "saturating_mul" (Arg(U32)) -> DURATION, [], [];
+    }
+
+    /// An operation on a `u128`.
+    Wide(StdWide) on Some(U128) => {
+        Cast "$cast" () -> A, [Number(A)], [];
+    }
+
+    /// A method of `std::cmp::Ordering`.
+    Ordering(StdOrdering) on Some(ORDERING) => {
+        Reverse "reverse" () -> ORDERING, [], [];
+        Then "then" (Arg(ORDERING)) -> ORDERING, [], [];
+        ThenWith "then_with" (Closure(&[], ORDERING)) -> ORDERING, [], [];
+        IsEq "is_eq" () -> Bool, [], [];
+        IsNe "is_ne" () -> Bool, [], [];
+        IsLt "is_lt" () -> Bool, [], [];
+        IsLe "is_le" () -> Bool, [], [];
+        IsGt "is_gt" () -> Bool, [], [];
+        IsGe "is_ge" () -> Bool, [], [];
+    }
+
+    /// A method of `System`.
+    System(StdSystem) on Some(Ref(&System)) => {
+        Correct "correct" () -> Set(&Pid), [], [];
+    }
+
+    /// A method of `HeardOf`.
+    HeardOf(StdHeardOf) on Some(Ref(&HeardOf)) => {
+        Crashes "crashes" (Arg(Usize)) -> Bool, [], [];
+    }
 
     /// A method of `Set`.
     Set(StdSet) on Some(Ref(&Set(&A))) => {
@@ -202,7 +322,11 @@ table! {
         Clear "clear" () -> Unit, [], [ASSIGNS];
         Retain "retain" (Closure(&[Ref(&A)], Bool)) -> Unit, [], [ASSIGNS];
         Extend "extend" (Arg(B)) -> Unit, [Iterable(B, A)], [ASSIGNS];
-        $($of_btree_set)*
+        // `range`. Each bound is followed by whether it is included.
+        Between "$between" (Arg(A), Arg(Bool), Arg(A), Arg(Bool)) -> Iter(&Ref(&A)),
+            [Ordered(A)], [];
+        From "$from" (Arg(A), Arg(Bool)) -> Iter(&Ref(&A)), [Ordered(A)], [];
+        Until "$until" (Arg(A), Arg(Bool)) -> Iter(&Ref(&A)), [Ordered(A)], [];
     }
 
     /// A method of `BTreeMap`.
@@ -227,7 +351,11 @@ table! {
         Clear "clear" () -> Unit, [], [ASSIGNS];
         Retain "retain" (Closure(&[Ref(&A), Ref(&B)], Bool)) -> Unit, [], [ASSIGNS];
         Extend "extend" (Arg(C)) -> Unit, [Iterable(C, Pair(&A, &B))], [ASSIGNS];
-        $($of_btree_map)*
+        // `range`. Each bound is followed by whether it is included.
+        Between "$between" (Arg(A), Arg(Bool), Arg(A), Arg(Bool)) -> Iter(&Pair(&Ref(&A), &Ref(&B))),
+            [Ordered(A)], [];
+        From "$from" (Arg(A), Arg(Bool)) -> Iter(&Pair(&Ref(&A), &Ref(&B))), [Ordered(A)], [];
+        Until "$until" (Arg(A), Arg(Bool)) -> Iter(&Pair(&Ref(&A), &Ref(&B))), [Ordered(A)], [];
     }
 }
 
@@ -236,11 +364,4 @@ impl Derived {
     pub const fn is_public(self) -> bool {
         !self.signature().is_reserved()
     }
-}
-
-} }
-
-derived! {
-    functions {} of_vec {} of_iterator {} of_option {} of_value {} of_mailbox {}
-    of_btree_set {} of_btree_map {} groups {}
 }

@@ -1,10 +1,11 @@
 //! The built-in operations of the language. Each is declared once, with its Rust signature and its
 //! effects: a primitive in `table.rs`, an operation that expands to primitives in `derived.rs`.
+//! This crate is internal, and has no stable API.
 //!
 //! The macros and the reader take names and arities from here, type inference takes the signatures,
 //! the analyses take the effects, and the campaign generates calls from the rows. The evaluator and
 //! the prover match on [`Builtin`] without a wildcard, so the compiler names a missing case. For
-//! that reason the enums are exhaustive, and this crate has no stable API.
+//! that reason the enums are exhaustive.
 //!
 //! ```
 //! use heardof_builtins::{Builtin, Effects, HeardOfOp, Owner};
@@ -16,21 +17,17 @@
 
 #[macro_use]
 mod rows;
-#[macro_use]
-mod derived;
 
-#[doc(hidden)]
-pub mod current;
+mod derived;
 mod effects;
 mod injected_bug;
-#[doc(hidden)]
 pub mod missing;
 mod signature;
 mod table;
 
 pub use derived::*;
 pub use effects::Effects;
-pub use signature::{Bound, Parameter, Signature, Type};
+pub use signature::{Bound, DURATION, ORDERING, Parameter, Signature, Type, U64, U128, as_result};
 pub use table::*;
 
 impl Builtin {
@@ -44,7 +41,7 @@ impl Builtin {
 
 #[cfg(test)]
 mod tests {
-    use super::current::*;
+    use super::*;
 
     #[test]
     fn owner_and_name_identify_an_operation() {

@@ -2,7 +2,7 @@
 //!
 //! Example: the hint for `rfind` is ``for `it.rfind(..)` write `it.rev().find(..)` ``.
 
-use crate::current::DerivedOwner;
+use crate::DerivedOwner;
 
 /// The hint for the method `name` of `owner`. Without an owner, it covers every type that has one.
 pub fn hint(owner: Option<DerivedOwner>, name: &str) -> Option<String> {

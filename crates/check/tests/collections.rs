@@ -6,7 +6,6 @@ use heardof_check::{Options, Report, check};
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::explain::explain;
 use heardof_core::ir::growth::inert_ghosts;
-use heardof_core::ir::transfer::transfers;
 use heardof_core::typed::{Typed, ghost};
 use heardof_core::{Machine, Program};
 use std::path::Path;
@@ -301,7 +300,8 @@ fn a_claim_about_logs_transfers_if_it_is_local() {
         ),
     ];
     for (update, formula, holds) in table {
-        assert_eq!(transfers(&read(update, &claim(formula)))[0].1.holds(), holds, "{formula}");
+        let typed = Typed::new(&read(update, &claim(formula))).expect(formula);
+        assert_eq!(typed.transfers()[0].1.holds(), holds, "{formula}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! The analysis of what transfers to the asynchronous system, compared with the evaluation of each
 //! formula in all small cuts.
 
-use heardof_core::ir::transfer::{Transfer, transfers};
+use heardof_core::ir::transfer::Transfer;
 use heardof_core::machine::Subject;
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Machine, Program, Set};
@@ -166,7 +166,7 @@ fn compare(output: &Output, table: &str) {
         formulas.push(format!("s.exists(|i| s.exists(|j| i != j && ({a})))"));
     }
     let program = program(output, &formulas);
-    let verdicts = transfers(program.algorithm());
+    let verdicts = program.typed().transfers();
     for (k, formula) in formulas.iter().enumerate() {
         let (transfer, expected) =
             (&verdicts[k].1, lines.get(k).map(|(verdict, _)| *verdict == "+"));
@@ -311,6 +311,6 @@ fn only_a_property_that_implies_growth_makes_a_stream() {
         ("new[i].v.len() >= old[i].v.len()", changes),
     ] {
         let program = program(&Output { grows, ..stream() }, &agreement);
-        assert_eq!(transfers(program.algorithm())[0].1.to_string(), expected, "{grows}");
+        assert_eq!(program.typed().transfers()[0].1.to_string(), expected, "{grows}");
     }
 }

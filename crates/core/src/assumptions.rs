@@ -84,8 +84,7 @@ pub fn of<P: Specified>() -> Vec<Assumption> {
     Typed::of::<P>().map_or(vec![], |typed| of_typed(&typed))
 }
 
-/// The same for a typed program. **No stable API.**
-#[doc(hidden)]
+/// The same for a typed program.
 pub fn of_typed(typed: &Typed) -> Vec<Assumption> {
     let general = |kind, guarantee, statement: &str| Assumption {
         kind,
@@ -121,8 +120,7 @@ pub fn of_typed(typed: &Typed) -> Vec<Assumption> {
     all
 }
 
-/// The assumptions that the specification states. **No stable API.**
-#[doc(hidden)]
+/// The assumptions that the specification states.
 pub fn marked(typed: &Typed) -> Vec<Assumption> {
     // A member knows only its own input, and not which processes are Byzantine.
     let knows_first_states = typed.source.input == Sort::Unit
@@ -148,8 +146,7 @@ pub fn marked(typed: &Typed) -> Vec<Assumption> {
     all
 }
 
-/// The `#[safety]` predicates that the node does not enforce. **No stable API.**
-#[doc(hidden)]
+/// The `#[safety]` predicates that the node does not enforce.
 pub fn network_predicates(typed: &Typed) -> Vec<String> {
     let is_open = |assumption: &Assumption| {
         assumption.kind == Kind::Safety && assumption.guarantee == Guarantee::NotGuaranteed
@@ -192,8 +189,7 @@ pub fn check<P: Specified>(n: usize, parameters: &P::Parameters) -> Result<(), V
 }
 
 /// What an algorithm assumes of its [object](crate::ir::objects), which applies one operation in
-/// each of its own rounds. **No stable API.**
-#[doc(hidden)]
+/// each of its own rounds.
 pub fn of_object(object: &Typed) -> Option<Assumption> {
     numbers(object, "the object's 64-bit numbers", "operations")
 }

@@ -1,4 +1,4 @@
-//! What the runs behind a verdict must contain. **No stable API.**
+//! What the runs behind a verdict must contain.
 //!
 //! A file declares roles, requests, restarts, late messages and faults. A claim holds, or is
 //! proved, only if each of these [`Element`]s occurs in a run that fills the roles and goes on

@@ -1,4 +1,4 @@
-//! Whether a lock-step run is linearizable, round by round. **No stable API.**
+//! Whether a lock-step run is linearizable, round by round.
 //!
 //! An operation precedes those that start in a later round than its answer, and the later ones of
 //! its process. A [`History`] keeps only what the future depends on: the possible states of the

@@ -1,4 +1,4 @@
-//! The Heard-Of model (CBS09), executable.
+//! The Heard-Of model (CBS09), executable. This crate is internal, and has no stable API.
 //!
 //! Processes run in lock-step through communication-closed rounds: `send`, then `update` on what
 //! was heard. An adversary chooses which processes each process hears. This crate is the semantics
@@ -22,33 +22,28 @@
 //! CBS09: B. Charron-Bost, A. Schiper: The Heard-Of model. Distributed Computing 22(1), 2009.
 
 pub mod assumptions;
-#[doc(hidden)]
 pub mod coverage;
-#[doc(hidden)]
 pub mod history;
 pub mod ir;
 pub mod lockstep;
 pub mod machine;
 pub mod program;
-#[doc(hidden)]
 pub mod round;
 mod semantics;
 pub mod trace;
 
 pub use heardof_builtins::bugs;
 pub use heardof_ir::describe::{self, Described, describe};
-#[doc(hidden)]
 pub use heardof_ir::typed;
 pub use heardof_model::{
     Bounds, Context, Datum, Faults, HeardOf, JoinSemilattice, MAX_PROCESSES, Mailbox, Map,
-    MapEntry, OptionExt, Outbox, Phase, Pid, Pool, PooledVisitor, Process, Progress, Round,
-    RoundVisitor, Rounds, Set, Sort, State, System, Then, Value, broadcast, broadcast_some, each,
-    implies, silent, to, to_all,
+    OptionExt, Outbox, Phase, Pid, Pool, PooledVisitor, Process, Progress, Round, RoundVisitor,
+    Rounds, Set, Sort, State, System, Then, Value, broadcast, broadcast_some, each, implies,
+    phase_from_u64, phase_to_u64, silent, to, to_all,
 };
 pub use heardof_model::{
-    canonical, context, datum, heard_of, mailbox, process, spec, system, value,
+    canonical, collections, context, datum, declarations, heard_of, mailbox, process, roles,
+    signatures, signatures_library, spec, system, value,
 };
-#[doc(hidden)]
-pub use heardof_model::{collections, declarations, roles, signatures, signatures_library};
 pub use machine::{Interpreted, Machine, Native};
 pub use program::{Program, TextProcess};

@@ -15,7 +15,6 @@
 //! let next = lockstep::step(&start, &choice);        // next[p0].x == 1, the others keep what they had
 //! ```
 
-use crate::mailbox::Tape;
 use crate::process::{Process, Round, RoundVisitor, Rounds};
 use crate::value::digest;
 use crate::{Context, Mailbox, Outbox, Pid, Set, System};
@@ -56,11 +55,6 @@ impl<P: Process> Choice<P> {
         self.requests = requests;
         self
     }
-    /// The same where only these processes act.
-    pub fn with_acting(mut self, acting: Set<Pid>) -> Self {
-        self.acting = acting;
-        self
-    }
 }
 
 /// What a process went through in a round.
@@ -77,15 +71,7 @@ pub struct Observed {
 /// # Panics
 /// If `choice` is not for n processes; and where the algorithm panics.
 pub fn step<P: Process>(system: &System<P>, choice: &Choice<P>) -> System<P> {
-    run(system, choice, &[], None)
-}
-
-/// As [`step`], with a seed for the choices of each process: see [`Tape::seeded`].
-///
-/// # Panics
-/// As [`step`].
-pub fn step_seeded<P: Process>(system: &System<P>, choice: &Choice<P>, seeds: &[u8]) -> System<P> {
-    run(system, choice, seeds, None)
+    run(system, choice, None)
 }
 
 /// The system one round later, and what every process heard. A process that does not act, or has
@@ -95,7 +81,7 @@ pub fn step_seeded<P: Process>(system: &System<P>, choice: &Choice<P>, seeds: &[
 /// As [`step`].
 pub fn observe<P: Process>(system: &System<P>, choice: &Choice<P>) -> (System<P>, Vec<Observed>) {
     let mut observed = vec![Observed::default(); system.n()];
-    let next = run(system, choice, &[], Some(&mut observed));
+    let next = run(system, choice, Some(&mut observed));
     (next, observed)
 }
 
@@ -122,7 +108,6 @@ pub fn context<P: Process>(
 fn run<P: Process>(
     system: &System<P>,
     choice: &Choice<P>,
-    seeds: &[u8],
     observed: Option<&mut [Observed]>,
 ) -> System<P> {
     let n = system.n();
@@ -132,14 +117,13 @@ fn run<P: Process>(
     P::Rounds::visit(
         system.round() % P::Rounds::len(),
         &mut Default::default(),
-        Step { system, choice, seeds, observed },
+        Step { system, choice, observed },
     )
 }
 
 struct Step<'a, P: Process> {
     system: &'a System<P>,
     choice: &'a Choice<P>,
-    seeds: &'a [u8],
     observed: Option<&'a mut [Observed]>,
 }
 
@@ -149,10 +133,7 @@ impl<P: Process> RoundVisitor<P> for Step<'_, P> {
     fn visit<R: Round<P>>(mut self, _: &mut Mailbox<R::Message>) -> System<P> {
         let (system, choice) = (self.system, self.choice);
         let active: Set<Pid> = system.set(|p| !system[p].halted());
-        let tape = |p: Pid| self.seeds.get(p.index()).copied().map(Tape::seeded);
-        let contexts: Vec<_> = Pid::all(system.n())
-            .map(|p| context(system, choice, p).with_choices(tape(p)))
-            .collect();
+        let contexts: Vec<_> = Pid::all(system.n()).map(|p| context(system, choice, p)).collect();
         // Only messages that are heard are computed: a process whose recording ends in a panic of
         // `send` must not panic here.
         let speaks = |q: Pid| {

@@ -4,9 +4,8 @@
 //! [`Machine`], so a mutant of the IR can be checked like the original, and native code and IR can
 //! be compared on the same inputs.
 
-pub mod interpreted;
+mod interpreted;
 pub(crate) mod native;
-#[doc(hidden)]
 pub mod wrapper;
 
 pub use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject};

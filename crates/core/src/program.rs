@@ -17,7 +17,6 @@
 //! ```
 
 mod answer;
-#[doc(hidden)]
 pub mod branches;
 mod code;
 mod converted;
@@ -35,7 +34,6 @@ mod subject;
 mod tests;
 mod value;
 
-#[doc(hidden)]
 pub use fragment::Fragment;
 pub use process::{InForce, TextRound, TextRounds};
 pub use step::{Given, TextInput, TextParameters, TextProcess, TextRequest};
@@ -168,22 +166,19 @@ impl Program {
         }
     }
 
-    /// The typed program that it runs. **No stable API.**
-    #[doc(hidden)]
+    /// The typed program that it runs.
     pub fn typed(&self) -> &Typed {
         &self.typed
     }
 
-    /// Whether a step is stuck at a limit that compiled code does not have. **No stable API.**
-    #[doc(hidden)]
+    /// Whether a step is stuck at a limit that compiled code does not have.
     pub fn is_limit(stuck: &Stuck) -> bool {
         matches!(stuck, Stuck::Sort(why) if why == step::TOO_LONG || why == step::TOO_MANY_INSTANCES)
             || object::is_limit(stuck)
     }
 
     /// How many bodies of closures and helpers all programs have evaluated on this thread. It is a
-    /// measure of work that does not depend on the machine. **No stable API.**
-    #[doc(hidden)]
+    /// measure of work that does not depend on the machine.
     pub fn instances() -> u64 {
         run::instances()
     }

@@ -1,4 +1,4 @@
-//! One lock-step round on untyped values, with given choices of the adversary. **No stable API.**
+//! One lock-step round on untyped values, with given choices of the adversary.
 //!
 //! Every tool that replays, samples or explains a run executes it here. This is independent of the
 //! checker's stepper and of the prover's formulas, so it confirms their results.

@@ -24,8 +24,7 @@ pub(crate) fn of_process<T>(list: &[T], p: Pid) -> Result<&T, Stuck> {
 pub trait Machine: Send + Sync {
     /// Its text.
     fn algorithm(&self) -> &Algorithm;
-    /// Its typed program. The machines of Heardof build it once. **No stable API.**
-    #[doc(hidden)]
+    /// Its typed program. The machines of Heardof build it once.
     fn typed_program(&self) -> Result<Arc<Typed>, SortError> {
         Typed::new(self.algorithm()).map(Arc::new)
     }
@@ -48,8 +47,7 @@ pub trait Machine: Send + Sync {
         at: &Moment<'_>,
     ) -> Result<Datum, Stuck>;
     /// What [`Process::restart`](crate::Process::restart) leaves of a state, for the comparison
-    /// with compiled code. `choices` resolves `choose_from`. **No stable API.**
-    #[doc(hidden)]
+    /// with compiled code. `choices` resolves `choose_from`.
     fn restart(
         &self,
         state: &Datum,

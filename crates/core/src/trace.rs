@@ -35,7 +35,6 @@ mod admission;
 mod choices;
 mod claims;
 mod clients;
-#[doc(hidden)]
 pub mod execution;
 mod model;
 mod received;
@@ -45,7 +44,7 @@ mod report;
 pub use choices::recorded_update;
 pub use claims::Budget;
 pub use received::{Forgeries, Received, inadmissible};
-pub use replay::{Replayer, replay, replay_on};
+pub use replay::{Replayer, replay};
 pub use report::{
     Claim, Findings, Mismatch, Outcome, Outside, Predicate, Replay, ReplayError, What,
 };

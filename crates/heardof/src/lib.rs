@@ -117,33 +117,46 @@
 //! * [`problems`]: specifications to take over by `#[spec(Consensus)]`
 //! * [`roles`]: a fixed role for each process
 //! * [`signatures`]: signed values and quorum certificates
-//! * [`core`]: the semantics, for authors of tools
+//! * [`components`]: algorithms inside other algorithms
+//! * [`objects`]: sequential objects, and the problem of replicating one
+//! * [`core`]: the assumptions of an algorithm, and heard-of sets for tests of predicates
+//! * `cli`, with the feature of that name: the command line for your own algorithms
 
 #![forbid(unsafe_code)]
 
 #[doc(hidden)]
 pub mod __private;
 
-// Hidden, so that the errors of rustc name the prelude.
-#[doc(hidden)]
-pub use heardof_language::language;
 pub use heardof_language::{components, objects, prelude, problems, roles, signatures};
 
+/// For the program around an algorithm, and for its tests.
 // This follows the prelude, because the errors of rustc name the first path to an item.
-pub use heardof_core as core;
+pub mod core {
+    /// What a proof assumes of a running system, and who guarantees it.
+    pub mod assumptions {
+        pub use heardof_core::assumptions::{Assumption, Guarantee, Kind, Violation, check, of};
+    }
+
+    /// The bound of functions that take any algorithm.
+    pub mod describe {
+        pub use heardof_core::describe::Described;
+    }
+
+    /// Heard-of sets that a test passes to a communication predicate.
+    pub mod heard_of {
+        pub use heardof_core::heard_of::{HeardOf, HeardOfData};
+    }
+}
 
 /// The command line for any set of algorithms, and for files.
 #[cfg(feature = "cli")]
 pub mod cli {
-    pub use heardof_cli::*;
-
-    /// The text of the [`problems`](crate::problems), for [`Registry::with_problems`].
-    pub const PROBLEMS: &str = heardof_language::PROBLEMS;
+    pub use heardof_cli::{Failure, Registry, Verdict, assert_scenario, execute};
 
     /// Runs the command line of this process with the algorithms of `registry`. Files may take over
     /// the [`problems`](crate::problems).
     pub fn main(registry: Registry) -> std::process::ExitCode {
-        heardof_cli::main(registry.with_problems(PROBLEMS))
+        heardof_cli::main(registry.with_problems(heardof_language::PROBLEMS))
     }
 }
 

@@ -10,6 +10,8 @@ use heardof::prelude::*;
 use heardof_core::Program;
 use heardof_core::datum::Datum;
 use heardof_core::machine::{Machine, Moment, Native};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -17,13 +19,11 @@ use std::path::Path;
 const CASES: usize = 86;
 const STATES: usize = 120;
 
-struct Random(u64);
+struct Random(SplitMix64);
 
 impl Random {
     fn below(&mut self, k: usize) -> usize {
-        self.0 =
-            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) as usize % k
+        (self.0.next_u64() % k as u64) as usize
     }
 
     fn small(&mut self) -> usize {
@@ -92,7 +92,7 @@ fn the_text_of_each_case_means_what_its_code_does() {
     };
     let mut wrong = BTreeMap::new();
     for case in 0..CASES {
-        let (mut random, mut has_effect) = (Random(case as u64), false);
+        let (mut random, mut has_effect) = (Random(SplitMix64::seed_from_u64(case as u64)), false);
         for _ in 0..STATES {
             let state = random.state(case).to_datum();
             let code = step(&native, &state);

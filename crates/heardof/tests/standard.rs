@@ -8,21 +8,21 @@ mod cases;
 use cases::{Fault, Stage, Standard};
 use heardof::prelude::*;
 use heardof_core::Program;
-use heardof_core::context::Coin;
 use heardof_core::datum::Datum;
 use heardof_core::machine::{Machine, Moment, Native};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::cell::Cell;
 use std::time::Duration;
 
 const CASES: usize = 75;
 const STATES: u64 = 150;
 
-struct Random(u64);
+struct Random(SplitMix64);
 
 impl Random {
     fn one_of<T: Copy>(&mut self, all: &[T]) -> T {
-        self.0 += 1;
-        all[(Coin::scramble(self.0) % all.len() as u64) as usize]
+        all[(self.0.next_u64() % all.len() as u64) as usize]
     }
 
     fn small(&mut self) -> u64 {
@@ -93,7 +93,7 @@ fn the_text_of_each_case_means_what_its_code_does() {
         |machine: &dyn Machine, state: &Datum| machine.update(0, state, &Mailbox::default(), &at);
 
     for case in 0..CASES {
-        let mut random = Random(case as u64 * STATES);
+        let mut random = Random(SplitMix64::seed_from_u64(case as u64 * STATES));
         let mut has_effect = false;
         for _ in 0..STATES {
             let state = random.state(case);

@@ -19,17 +19,17 @@ use heardof_core::heard_of::HeardOfData;
 use heardof_core::machine::{Interpreted, Machine, Moment, Native, Stuck, Subject};
 use heardof_core::spec::SpecFn;
 use heardof_core::system::SystemData;
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::cell::Cell;
 use std::fmt::Debug;
 
 /// Numbers without order; equal seeds, equal numbers.
-struct Random(u64);
+struct Random(SplitMix64);
 
 impl Random {
     fn below(&mut self, k: usize) -> usize {
-        self.0 =
-            self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) as usize % k
+        (self.0.next_u64() % k as u64) as usize
     }
     /// Each process with probability 3/4.
     fn set(&mut self, n: usize) -> Set<Pid> {
@@ -175,7 +175,7 @@ fn agree<P: Described>(values: &[P::Input], parameters: P::Parameters, requests:
     let program = Program::new(native.algorithm()).expect("its sorts fit");
     let twins = Twins { native: Box::new(native), program, text, agreed: Cell::new(0) };
     for seed in 0..60 {
-        let mut random = Random(seed);
+        let mut random = Random(SplitMix64::seed_from_u64(seed));
         let n = 1 + random.below(4);
         let inputs: Vec<P::Input> =
             (0..n).map(|_| values[random.below(values.len())].clone()).collect();

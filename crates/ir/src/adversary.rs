@@ -1,4 +1,4 @@
-//! Late messages and restarts, as further choices of the adversary. **No stable API.**
+//! Late messages and restarts, as further choices of the adversary.
 //!
 //! An algorithm only declares them, and a node runs it as it is written. [`extended`] returns the
 //! algorithm that checker, prover and explorer take instead. It is an ordinary one, in which the

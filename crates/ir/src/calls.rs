@@ -1,5 +1,5 @@
-//! Adds the rules about the calls of a `Linearizable` algorithm to its text, for the prover. **No
-//! stable API.** `heardof_core::history::Calls` defines a call for all other tools, and a random test
+//! Adds the rules about the calls of a `Linearizable` algorithm to its text, for the prover.
+//! `heardof_core::history::Calls` defines a call for all other tools, and a random test
 //! compares the two.
 //!
 //! An operation starts only in a round that has it as its request. Each `update` ends with an

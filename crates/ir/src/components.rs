@@ -1,4 +1,4 @@
-//! Algorithms inside other algorithms. **No stable API.**
+//! Algorithms inside other algorithms.
 //!
 //! Assembly *flattens* a composed algorithm: the round `Collect` of the component `Agree` becomes
 //! the ordinary round `Agree.Collect`, so every tool can run it. Only generated names contain a

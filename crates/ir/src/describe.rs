@@ -9,7 +9,6 @@ mod pool;
 mod references;
 mod roles;
 
-#[doc(hidden)]
 pub use composed::Contained;
 
 use crate::adversary;
@@ -165,7 +164,6 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
 }
 
 /// What is known of `P` without its text: the sorts and the names. Every function is native.
-#[doc(hidden)]
 pub fn outline<P: Specified>() -> Algorithm {
     let function = |name: &str| Function {
         name: name.to_string(),
@@ -263,22 +261,9 @@ pub struct SpecSource {
 }
 
 /// One algorithm of these texts, with every sort inferred.
-pub fn assemble(texts: Texts) -> Result<Algorithm, DescribeError> {
-    assemble_declared(texts, &Declarations::default())
-}
-
-/// As [`assemble`], with what the declarations of the types say beyond their sorts.
-#[doc(hidden)]
-pub fn assemble_declared(
-    texts: Texts,
-    declarations: &Declarations,
-) -> Result<Algorithm, DescribeError> {
-    assemble_composed(texts, declarations, &Contained::default())
-}
-
-/// As [`assemble_declared`], for an algorithm that contains others.
-#[doc(hidden)]
-pub fn assemble_composed(
+/// `declarations` is what the types say beyond their sorts, and `contained` has the algorithms
+/// inside this one.
+pub fn assemble(
     texts: Texts,
     declarations: &Declarations,
     contained: &Contained,
@@ -293,8 +278,7 @@ pub fn assemble_composed(
 }
 
 /// The methods and defaults that these texts need, and that `declarations` lacks. The result is
-/// empty if another error comes first; [`assemble_composed`] reports that.
-#[doc(hidden)]
+/// empty if another error comes first; [`assemble`] reports that.
 pub fn missing_members(
     texts: Texts,
     declarations: &Declarations,
@@ -409,7 +393,6 @@ fn draft(
 
 /// An assembled algorithm with one more helper, which was translated from Rust and which nothing
 /// calls.
-#[doc(hidden)]
 pub fn with_helper(algorithm: &Algorithm, helper: Function) -> Result<Algorithm, DescribeError> {
     let mut extended = algorithm.clone();
     extended.functions.push(helper);

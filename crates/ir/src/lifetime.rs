@@ -6,7 +6,7 @@
 
 use crate::transfer::Transfer;
 use crate::typed::{Builtin, Effects, Expr, Node, OptionOp, SystemOp, Typed};
-use heardof_model::ir::{Algorithm, Op, Sort, SpecKind, SpecText};
+use heardof_model::ir::{Op, Sort, SpecKind};
 
 /// How long an instance of an algorithm runs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -19,7 +19,14 @@ pub enum Lifetime {
 }
 
 impl Lifetime {
-    /// The lifetime of `algorithm`, by the first row that applies:
+    /// Whether an instance runs until it is stopped.
+    pub fn is_long_lived(self) -> bool {
+        self == Lifetime::LongLived
+    }
+}
+
+impl Typed {
+    /// The lifetime of the algorithm, by the first row that applies:
     ///
     /// | the algorithm | lifetime |
     /// |---|---|
@@ -29,24 +36,14 @@ impl Lifetime {
     /// | reads requests | long-lived |
     /// | has `#[termination]`, or its outputs are `TRANSFERABLE` | decides once |
     /// | any other | long-lived |
-    pub fn of(algorithm: &Algorithm) -> Lifetime {
-        match Typed::new(algorithm) {
-            Ok(typed) => typed.lifetime(),
-            Err(_) => Lifetime::given(algorithm, declares_requests(algorithm), &Vec::new),
-        }
-    }
-
-    fn given<'a>(
-        algorithm: &Algorithm,
-        has_requests: bool,
-        claims: &dyn Fn() -> Vec<(&'a SpecText, Transfer)>,
-    ) -> Lifetime {
+    pub fn lifetime(&self) -> Lifetime {
+        let (algorithm, has_requests) = (&self.source, self.reads_requests());
         let outputs: Vec<_> = algorithm.fields.iter().filter(|field| field.output).collect();
         let can_settle = !outputs.is_empty()
             && outputs.iter().all(|field| matches!(field.sort, Sort::Option(_)));
         let terminates = algorithm.specs.iter().any(|spec| spec.kind == SpecKind::Termination);
         let has_final_outputs = || {
-            let claims = claims();
+            let claims = self.transfers();
             let is_final = |name: &str| {
                 claims.iter().any(|(_, transfer)| matches!(transfer, Transfer::Outputs { once } if once.contains_key(name)))
             };
@@ -63,45 +60,18 @@ impl Lifetime {
         }
     }
 
-    /// Whether an instance runs until it is stopped.
-    pub fn is_long_lived(self) -> bool {
-        self == Lifetime::LongLived
-    }
-}
-
-/// Whether some round of `algorithm` calls `ctx.request()`. Where the source does not tell, because
-/// a function is `#[native]` or has a type error, it does if it declares a type of requests other
-/// than `()`.
-pub fn reads_requests(algorithm: &Algorithm) -> bool {
-    Typed::new(algorithm).map_or(declares_requests(algorithm), |typed| typed.reads_requests())
-}
-
-fn declares_requests(algorithm: &Algorithm) -> bool {
-    algorithm.request != Sort::Unit
-}
-
-/// Whether `#[termination]` states that every process sets every output, as
-/// `s.forall(|i| s[i].decision.is_some())` does. If not, a process that ends without outputs has
-/// not violated the specification.
-pub fn promises_outputs(algorithm: &Algorithm) -> bool {
-    Typed::new(algorithm).is_ok_and(|typed| typed.promises_outputs())
-}
-
-impl Typed {
-    /// See [`Lifetime::of`].
-    pub fn lifetime(&self) -> Lifetime {
-        Lifetime::given(&self.source, self.reads_requests(), &|| self.transfers())
-    }
-
-    /// See [`reads_requests`].
+    /// Whether some round calls `ctx.request()`. Where the source does not tell, because a function
+    /// is `#[native]`, it does if the algorithm declares a type of requests other than `()`.
     pub fn reads_requests(&self) -> bool {
         let may_read =
             self.round_functions().any(|function| function.effects().contains(Effects::REQUEST));
         self.visibly_has(self.round_functions(), Effects::REQUEST)
-            || (declares_requests(&self.source) && may_read)
+            || (self.source.request != Sort::Unit && may_read)
     }
 
-    /// See [`promises_outputs`].
+    /// Whether `#[termination]` states that every process sets every output, as
+    /// `s.forall(|i| s[i].decision.is_some())` does. If not, a process that ends without outputs
+    /// has not violated the specification.
     pub fn promises_outputs(&self) -> bool {
         let terminations = self.specs.iter().filter(|spec| spec.kind == SpecKind::Termination);
         let bodies: Vec<&Expr> =
@@ -161,7 +131,7 @@ mod tests {
     use super::*;
     use crate::sample;
     use heardof_model::ir::text::parse_functions;
-    use heardof_model::ir::{Speaks, SpecText};
+    use heardof_model::ir::{Algorithm, Speaks, SpecText};
 
     /// The sample with these outputs and features.
     fn algorithm(words: &str) -> Algorithm {
@@ -237,8 +207,8 @@ mod tests {
             let mut a = algorithm("vote terminates");
             a.specs[0].function =
                 parse_functions(&format!("(fn ends (s) {claim})")).expect("a function").remove(0);
-            Typed::new(&a).expect("a well-typed algorithm");
-            assert_eq!(promises_outputs(&a), expected, "{claim}");
+            let typed = Typed::new(&a).expect("a well-typed algorithm");
+            assert_eq!(typed.promises_outputs(), expected, "{claim}");
         }
     }
 
@@ -257,9 +227,9 @@ mod tests {
             ("vote requests final", DecidesOnce),
         ];
         for (words, expected) in table {
-            let a = algorithm(words);
+            let typed = Typed::new(&algorithm(words)).expect("a well-typed algorithm");
             assert_eq!(
-                (Lifetime::of(&a), reads_requests(&a)),
+                (typed.lifetime(), typed.reads_requests()),
                 (expected, words.contains("requests")),
                 "{words}"
             );

@@ -1,4 +1,4 @@
-//! Splits the proof of an algorithm that is generic in a `Sequential` object. **No stable API.**
+//! Splits the proof of an algorithm that is generic in a `Sequential` object.
 //!
 //! `Replicated<Lock, Op, bool>` is correct if two algorithms are:
 //!

@@ -1,5 +1,5 @@
 //! Turns an arbitrary coordinator into a parameter, which the checker enumerates and a
-//! counterexample shows. **No stable API.**
+//! counterexample shows.
 //!
 //! The parameters `Q` become a struct of `Q` and a *schedule*, a map from phases to their
 //! coordinators. `coordinator` looks its phase up there, and rotates beyond the schedule. Every

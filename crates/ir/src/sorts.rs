@@ -46,10 +46,8 @@ use ty::Solver;
 use typing::Signature;
 use written::Generics;
 
-#[doc(hidden)]
 pub use missing::MissingMember;
 pub use ty::Ty;
-#[doc(hidden)]
 pub use written::spell_out_types;
 
 pub(crate) use collections::item_of;

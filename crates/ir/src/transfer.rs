@@ -50,7 +50,6 @@ mod patterns;
 mod tests;
 mod trend;
 
-#[doc(hidden)]
 pub use lock_step::LockStepOnly;
 
 use crate::adversary::about_histories;
@@ -60,7 +59,7 @@ use crate::typed::{
 };
 use handed::{Alternative, alternatives};
 use heardof_lean::{LeanCollect, SortedSet};
-use heardof_model::ir::{Algorithm, Boundary, Op, Speaks, SpecKind, SpecText};
+use heardof_model::ir::{Boundary, Op, Speaks, SpecKind, SpecText};
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -114,41 +113,17 @@ impl fmt::Display for Transfer {
     }
 }
 
-/// What becomes of every property, of termination, and of every invariant, in the order of the
-/// specification.
-pub fn transfers(algorithm: &Algorithm) -> Vec<(&SpecText, Transfer)> {
-    let claims = algorithm.specs.iter().filter(|spec| is_claim(&spec.kind));
-    match Typed::new(algorithm) {
-        Ok(typed) => {
-            claims.zip(typed.transfers()).map(|(spec, (_, transfer))| (spec, transfer)).collect()
-        }
-        Err(error) => {
-            let reason = format!("the algorithm has a type error: {error}");
-            claims.map(|spec| (spec, Transfer::LockStep { reason: reason.clone() })).collect()
-        }
-    }
-}
-
 fn is_claim(kind: &SpecKind) -> bool {
     matches!(kind, SpecKind::Property | SpecKind::Termination | SpecKind::Invariant(_))
 }
 
-/// The names of the properties that can be asked of what applications are told, which is the
-/// outputs and not the rest of a state. They hold of it if they hold in lock-step, unless processes
-/// are told outputs that are not theirs. An ill-typed algorithm has none.
-pub fn of_outputs(algorithm: &Algorithm) -> Vec<String> {
-    Typed::new(algorithm).map_or(vec![], |typed| typed.properties_of_outputs())
-}
-
-/// Whether the outputs of one process may be forwarded to another. False if a claim transfers to
-/// what applications see without forwarding, but not with it, or if the algorithm is ill-typed.
-pub fn passes_on(algorithm: &Algorithm) -> bool {
+/// [`Typed::forwards_outputs`]; false if the algorithm is ill-typed.
+pub fn passes_on(algorithm: &heardof_model::ir::Algorithm) -> bool {
     Typed::new(algorithm).is_ok_and(|typed| typed.forwards_outputs())
 }
 
 /// Whether the commands forward the outputs of a finished process, and a process that receives them
-/// has terminated. **No stable API.**
-#[doc(hidden)]
+/// has terminated.
 pub fn forwarding_terminates(typed: &Typed) -> bool {
     *typed
         .forwarding_terminates
@@ -156,7 +131,8 @@ pub fn forwarding_terminates(typed: &Typed) -> bool {
 }
 
 impl Typed {
-    /// See [`transfers`].
+    /// What becomes of every property, of termination, and of every invariant, in the order of the
+    /// specification.
     pub fn transfers(&self) -> Vec<(&SpecText, Transfer)> {
         self.transfers_in(&Reading::new(self))
     }
@@ -175,7 +151,9 @@ impl Typed {
             .collect()
     }
 
-    /// See [`of_outputs`].
+    /// The names of the properties that can be asked of what applications are told, which is the
+    /// outputs and not the rest of a state. They hold of it if they hold in lock-step, unless
+    /// processes are told outputs that are not theirs.
     pub fn properties_of_outputs(&self) -> Vec<String> {
         let reading = Reading::new(self).without_forwarding();
         let is_told = |spec: &&Spec| {
@@ -187,7 +165,8 @@ impl Typed {
         self.specs.iter().filter(is_told).map(|spec| spec.name.clone()).collect()
     }
 
-    /// See [`passes_on`].
+    /// Whether the outputs of one process may be forwarded to another. False if a claim transfers
+    /// to what applications see without forwarding, but not with it.
     pub fn forwards_outputs(&self) -> bool {
         let with = Reading::new(self);
         let without = with.clone().without_forwarding();

@@ -1,4 +1,5 @@
 //! The part of the crate `heardof` that an algorithm imports. It links only `heardof-model`.
+//! This crate is internal, and has no stable API.
 //!
 //! An algorithm file compiles against this crate alone, under the name `heardof`:
 //!

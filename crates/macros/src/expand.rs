@@ -143,3 +143,12 @@ fn problem_marker(problem: &Path) -> Path {
 fn with_supertraits(problem: &Path) -> Option<proc_macro2::Ident> {
     problem.segments.last().map(|last| format_ident!("__heardof_all_of_{}", last.ident))
 }
+
+/// The attribute that keeps a generated item out of the documentation of the user's crate.
+struct Undocumented;
+
+impl ToTokens for Undocumented {
+    fn to_tokens(&self, tokens: &mut TokenStream) {
+        tokens.extend(quote!(#[doc(hidden)]));
+    }
+}

@@ -1,5 +1,5 @@
 //! The attributes and derives of Heardof. They read an item of Rust and write, next to the
-//! untouched item, the same item as data.
+//! untouched item, the same item as data. This crate is internal, and has no stable API.
 //!
 //! | attribute | on | writes |
 //! |---|---|---|

@@ -65,7 +65,6 @@ pub fn encode(datum: &Datum, sort: &Sort, out: &mut Vec<u8>) -> Result<(), Stuck
 }
 
 /// How many bytes a word has.
-#[doc(hidden)]
 pub fn width(word: &str) -> Option<usize> {
     match word {
         "u8" => Some(1),

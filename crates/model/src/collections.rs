@@ -1,5 +1,5 @@
 //! How the frozen types [`Sort`], [`Datum`] and `Ty` carry `Vec`, arrays,
-//! `BTreeSet`, `BTreeMap` and iterators. **No stable API.**
+//! `BTreeSet`, `BTreeMap` and iterators.
 //!
 //! | Rust | sort | datum | type |
 //! |---|---|---|---|
@@ -23,19 +23,16 @@ pub const BTREE: &str = "$btree";
 
 impl Sort {
     /// `Vec<element>`
-    #[doc(hidden)]
     pub fn sequence(element: Sort) -> Sort {
         Sort::Map(Box::new(Sort::Word(POSITION)), Box::new(element))
     }
 
     /// `[element; len]`
-    #[doc(hidden)]
     pub fn array(element: Sort, len: usize) -> Sort {
         Sort::Map(Box::new(Sort::Word(interned(&format!("{POSITION}{len}")))), Box::new(element))
     }
 
     /// The sort of the elements, if it is a `Vec` or an array.
-    #[doc(hidden)]
     pub fn as_sequence(&self) -> Option<&Sort> {
         match self {
             Sort::Map(key, element) if matches!(**key, Sort::Word(word) if word.starts_with(POSITION)) => {
@@ -46,7 +43,6 @@ impl Sort {
     }
 
     /// The length, if it is an array.
-    #[doc(hidden)]
     pub fn array_len(&self) -> Option<usize> {
         let Sort::Map(key, _) = self else { return None };
         let Sort::Word(word) = **key else { return None };
@@ -54,13 +50,11 @@ impl Sort {
     }
 
     /// The `BTreeSet` or `BTreeMap` with the contents of this `Set` or `Map`.
-    #[doc(hidden)]
     pub fn btree(contents: Sort) -> Sort {
         Sort::Struct(BTREE, vec![("0", contents)])
     }
 
     /// The `Set` or `Map` inside, if it is a `BTreeSet` or a `BTreeMap`.
-    #[doc(hidden)]
     pub fn as_btree(&self) -> Option<&Sort> {
         match self {
             Sort::Struct(BTREE, fields) => fields.first().map(|(_, contents)| contents),
@@ -71,25 +65,21 @@ impl Sort {
 
 impl Datum {
     /// A `Vec` or an array.
-    #[doc(hidden)]
     pub fn sequence(elements: Vec<Datum>) -> Datum {
         Datum::Struct(SEQUENCE, &[], Arc::new(elements))
     }
 
     /// The elements, if it is a `Vec` or an array.
-    #[doc(hidden)]
     pub fn as_sequence(&self) -> Option<&[Datum]> {
         if let Datum::Struct(SEQUENCE, _, elements) = self { Some(elements) } else { None }
     }
 
     /// The `BTreeSet` or `BTreeMap` with the contents of this set or map.
-    #[doc(hidden)]
     pub fn btree(contents: Datum) -> Datum {
         Datum::Struct(BTREE, &["0"], Arc::new(vec![contents]))
     }
 
     /// The set or map inside, if it is a `BTreeSet` or a `BTreeMap`.
-    #[doc(hidden)]
     pub fn as_btree(&self) -> Option<&Datum> {
         if let Datum::Struct(BTREE, _, fields) = self { fields.first() } else { None }
     }

@@ -1,7 +1,7 @@
 //! The context of a process in a round: its id, the round and phase, parameters, coin, choices and
 //! request.
 
-use crate::faults::Faults;
+use crate::faults::{Faults, max_byzantine};
 use crate::mailbox::Tape;
 use crate::{Phase, Pid, Set};
 use std::any::Any;
@@ -80,7 +80,6 @@ impl Coin {
 }
 
 /// Whether `count` of `n` processes are a quorum, if up to `f` are Byzantine.
-#[doc(hidden)]
 pub fn is_quorum(count: usize, n: usize, f: usize) -> bool {
     2 * count as u128 > n as u128 + f as u128
 }
@@ -122,7 +121,7 @@ impl<Q, C> Context<Q, C> {
     /// For tools: with the fault model of the algorithm, which [`is_quorum`](Context::is_quorum)
     /// needs.
     pub fn with_faults(mut self, faults: Faults) -> Self {
-        self.byzantine = Some(u16::try_from(faults.byzantine()).unwrap_or(u16::MAX));
+        self.byzantine = Some(u16::try_from(max_byzantine(faults)).unwrap_or(u16::MAX));
         self
     }
     /// For tools: with this request.
@@ -207,32 +206,7 @@ impl<Q, C> Context<Q, C> {
     /// The checker tries every element, and the prover assumes only that the result is in the set.
     /// A node chooses pseudo-randomly.
     pub fn choose_from<T: Ord + Clone>(&self, set: &Set<T>) -> Option<T> {
-        set.iter().nth(self.choose_index(set.len())).cloned()
-    }
-    /// The position of the chosen one among `len` elements in their order.
-    #[doc(hidden)]
-    pub fn choose_index(&self, len: usize) -> usize {
-        if len < 2 {
-            return 0;
-        }
-        let earlier = self.choices.replace(self.choices.get().saturating_add(1));
-        let drawn = |seed: u8| {
-            let words = [self.id.index() as u64, self.round as u64, earlier.into()];
-            let bits = words
-                .into_iter()
-                .fold(Coin::scramble(seed.into()), |bits, word| Coin::scramble(bits ^ word));
-            (bits % len as u64) as usize
-        };
-        self.tape
-            .as_ref()
-            .map_or_else(|| drawn(self.coin.choice_seed()), |tape| tape.choose_element(len, drawn))
-    }
-    /// Tells the tape which of several elements was chosen.
-    #[doc(hidden)]
-    pub fn report_choice(&self, value: &dyn Fn() -> crate::Datum) {
-        if let Some(tape) = &self.tape {
-            tape.report_value(value);
-        }
+        set.iter().nth(choose_index(self, set.len())).cloned()
     }
     /// The application's request to this process in this round, if any.
     ///
@@ -306,5 +280,30 @@ impl<Q, C> Context<Q, C> {
             byzantine: self.byzantine,
             tape: self.tape.clone(),
         }
+    }
+}
+
+/// Makes a choice in `ctx`: the position of the chosen one among `len` elements in their order.
+pub fn choose_index<Q, C>(ctx: &Context<Q, C>, len: usize) -> usize {
+    if len < 2 {
+        return 0;
+    }
+    let earlier = ctx.choices.replace(ctx.choices.get().saturating_add(1));
+    let drawn = |seed: u8| {
+        let words = [ctx.id.index() as u64, ctx.round as u64, earlier.into()];
+        let bits = words
+            .into_iter()
+            .fold(Coin::scramble(seed.into()), |bits, word| Coin::scramble(bits ^ word));
+        (bits % len as u64) as usize
+    };
+    ctx.tape
+        .as_ref()
+        .map_or_else(|| drawn(ctx.coin.choice_seed()), |tape| tape.choose_element(len, drawn))
+}
+
+/// Tells the tape of `ctx` which of several elements was chosen.
+pub fn report_choice<Q, C>(ctx: &Context<Q, C>, value: &dyn Fn() -> crate::Datum) {
+    if let Some(tape) = &ctx.tape {
+        tape.report_value(value);
     }
 }

@@ -202,7 +202,6 @@ impl Datum {
 
 /// The name of a field as it is shown to users: without the prefix that marks the types of
 /// `heardof::signatures`.
-#[doc(hidden)]
 pub fn shown_field(name: &str) -> &str {
     name.strip_prefix("heardof_").filter(|rest| matches!(*rest, "value" | "signed")).unwrap_or(name)
 }
@@ -328,7 +327,6 @@ impl Sort {
             }
     }
     /// Whether it has a string or a map inside. Their values are not enumerated.
-    #[doc(hidden)]
     pub fn has_text_or_map(&self) -> bool {
         self.any_besides_roles(&|sort| {
             matches!(sort, Sort::Text | Sort::Map(..)) && sort.as_sequence().is_none()
@@ -336,7 +334,6 @@ impl Sort {
     }
     /// Whether it has a `Vec` inside. Its values are enumerated up to a length: see
     /// [`Bounds::length`].
-    #[doc(hidden)]
     pub fn has_vec(&self) -> bool {
         self.any(&|sort| sort.as_sequence().is_some() && sort.array_len().is_none())
     }
@@ -591,7 +588,6 @@ pub fn interned(name: &str) -> &'static str {
 
 /// The names of fields as a slice that lives as long as the program. Sorts come from types, so
 /// there are few of them; equal lists share one slice.
-#[doc(hidden)]
 pub fn leak_names(fields: &[(&'static str, Sort)]) -> &'static [&'static str] {
     use std::sync::Mutex;
     static NAMES: Mutex<BTreeSet<&'static [&'static str]>> = Mutex::new(BTreeSet::new());

@@ -24,6 +24,7 @@ pub struct Declarations {
 pub enum Member {
     /// They are asked for only if the algorithm may call it.
     Compiled(fn() -> Vec<String>),
+    /// The reader has found them in a file.
     Read(Vec<String>),
 }
 
@@ -38,13 +39,11 @@ impl Declarations {
     }
 
     /// Records a field of a state that the tools fill. `mark` is `restarts`, or `sent` and a round.
-    #[doc(hidden)]
     pub fn filled_field(&mut self, of: &str, field: &str, mark: &str) {
         self.filled_fields.insert((of.to_string(), field.to_string()), mark.to_string());
     }
 
     /// These fields of a state, each with its mark.
-    #[doc(hidden)]
     pub fn filled_fields(&self, of: &str) -> impl Iterator<Item = (&str, &str)> {
         let own = self.filled_fields.iter().filter(move |((state, _), _)| state == of);
         own.map(|((_, field), mark)| (field.as_str(), mark.as_str()))
@@ -58,7 +57,6 @@ impl Declarations {
 
     /// Records a method or the `default` of a compiled type. `texts` gives what
     /// [`Declarations::read_member`] takes.
-    #[doc(hidden)]
     pub fn compiled_member(&mut self, of: &str, name: &str, texts: fn() -> Vec<String>) {
         self.members
             .entry((of.to_string(), name.to_string()))
@@ -68,7 +66,6 @@ impl Declarations {
 
     /// Records a method or the `default` of a type that was read: the texts of the helpers that it
     /// needs, then its own.
-    #[doc(hidden)]
     pub fn read_member(&mut self, of: &str, name: &str, texts: Vec<String>) {
         self.members
             .entry((of.to_string(), name.to_string()))
@@ -76,6 +73,7 @@ impl Declarations {
             .push(Member::Read(texts));
     }
 
+    /// Whether the user's code defines `operation` for the type `of`.
     pub fn defines(&self, of: &str, operation: &str) -> bool {
         self.own_operations.contains(&(of.to_string(), operation.to_string()))
     }

@@ -14,8 +14,7 @@ const LARGE: u64 = 100;
 
 impl Sort {
     /// A random value for a system of `n` processes. `below(k)` must return a random number in
-    /// `0..k`. `None` if the drawn value would contain an enum without variants. **No stable API.**
-    #[doc(hidden)]
+    /// `0..k`. `None` if the drawn value would contain an enum without variants.
     pub fn draw(&self, n: usize, below: &mut dyn FnMut(u64) -> u64) -> Option<Datum> {
         if let Some(element) = self.as_sequence() {
             let len = self.array_len().unwrap_or_else(|| below(SMALL) as usize);
@@ -78,18 +77,16 @@ fn draw_each<'s>(
 
 #[cfg(test)]
 mod tests {
-    use crate::context::Coin;
     use crate::{Datum, Map, Phase, Pid, Set, Value};
+    use rand_xoshiro::SplitMix64;
+    use rand_xoshiro::rand_core::{RngCore, SeedableRng};
     use std::collections::BTreeSet;
 
     /// How many different values of `T` a hundred draws give. Each must be a `T`, and parse from
     /// its text.
     fn distinct<T: Value>() -> usize {
-        let mut bits = 0;
-        let mut below = |bound: u64| {
-            bits = Coin::scramble(bits);
-            bits % bound
-        };
+        let mut random = SplitMix64::seed_from_u64(0);
+        let mut below = |bound: u64| random.next_u64() % bound;
         let drawn: BTreeSet<Datum> =
             (0..100).map(|_| T::sort().draw(3, &mut below).expect("the sort has values")).collect();
         for datum in &drawn {

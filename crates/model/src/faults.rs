@@ -17,10 +17,7 @@ pub enum Faults {
     },
 }
 
-impl Faults {
-    /// The most Byzantine processes.
-    #[doc(hidden)]
-    pub fn byzantine(self) -> usize {
-        if let Faults::Byzantine { at_most } = self { at_most } else { 0 }
-    }
+/// The most Byzantine processes that `faults` allows.
+pub fn max_byzantine(faults: Faults) -> usize {
+    if let Faults::Byzantine { at_most } = faults { at_most } else { 0 }
 }

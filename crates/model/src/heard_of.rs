@@ -82,10 +82,6 @@ impl<P: Process> HeardOf<P> {
         let parameters = P::Parameters::from_datum(&data.parameters)?;
         Some(HeardOf { data, parameters })
     }
-    #[doc(hidden)]
-    pub fn data(&self) -> &HeardOfData {
-        &self.data
-    }
     /// For tools: the sets, to be changed in place. The parameters stay what they are.
     pub fn data_mut(&mut self) -> &mut HeardOfData {
         &mut self.data
@@ -165,4 +161,9 @@ impl<P: Process> HeardOf<P> {
     pub fn min_len(&self) -> usize {
         self.data.min_len()
     }
+}
+
+/// The untyped sets of `heard`.
+pub fn data_of<P: Process>(heard: &HeardOf<P>) -> &HeardOfData {
+    &heard.data
 }

@@ -21,19 +21,14 @@
 //! (if@7:9 (op > (op * 2 (method len mailbox)) (method n ctx)) (set (field p vote) (variant Some v)) (unit))
 //! ```
 
-#[doc(hidden)]
 pub mod ascription;
 mod bare;
-#[doc(hidden)]
 pub mod encoding;
 mod linearizable;
-#[doc(hidden)]
 pub mod local;
-#[doc(hidden)]
 pub mod reserved;
 #[cfg(test)]
 mod sample;
-#[doc(hidden)]
 pub mod sometimes;
 mod surroundings;
 pub mod text;

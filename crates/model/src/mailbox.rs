@@ -30,8 +30,7 @@ pub struct Tape {
 }
 
 /// The arguments that a run of `update` has certainly not read, so that other values of them give
-/// the same run. **No stable API.**
-#[doc(hidden)]
+/// the same run.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub struct Unread {
     /// The mailbox.
@@ -57,14 +56,12 @@ impl Tape {
     pub fn seeded(seed: u8) -> Arc<Tape> {
         Arc::new(Tape { seed: Some(seed), ..Tape::default() })
     }
-    /// A clamped tape that also keeps the [`Tape::chosen_values`]. **No stable API.**
-    #[doc(hidden)]
+    /// A clamped tape that also keeps the [`Tape::chosen_values`].
     pub fn recording_values(script: Vec<usize>) -> Arc<Tape> {
         let values = Some(Mutex::default());
         Arc::new(Tape { script, is_clamped: true, values, ..Tape::default() })
     }
     /// The results of `choose_from` on several elements. Only the evaluator reports them.
-    #[doc(hidden)]
     pub fn chosen_values(&self) -> Vec<Datum> {
         let values = self.values.iter();
         values.flat_map(|it| it.lock().unwrap_or_else(PoisonError::into_inner).clone()).collect()
@@ -75,7 +72,6 @@ impl Tape {
         }
     }
     /// Chooses one of `len` elements: by the script, or what `drawn` makes of the seed.
-    #[doc(hidden)]
     pub fn choose_element(&self, len: usize, drawn: impl FnOnce(u8) -> usize) -> usize {
         let seeded = self.seed.map(drawn).inspect(|choice| {
             self.taken.lock().unwrap_or_else(PoisonError::into_inner).push((*choice, len))
@@ -100,11 +96,10 @@ impl Tape {
     }
     /// What the run with this tape has not read. Only the evaluator reports it; compiled code may
     /// have read everything.
-    #[doc(hidden)]
     pub fn unread(&self) -> Unread {
         self.unread.get().copied().unwrap_or_default()
     }
-    #[doc(hidden)]
+    /// Sets [`Tape::unread`]. Only the first report counts.
     pub fn report_unread(&self, unread: Unread) {
         self.unread.get_or_init(|| unread);
     }
@@ -224,12 +219,6 @@ impl<M> Mailbox<M> {
     /// Whether a message from `from` was received.
     pub fn has_heard(&self, from: Pid) -> bool {
         self.messages.0.binary_search_by_key(&from, |(q, _)| *q).is_ok()
-    }
-    /// The message at a place in the order of process ids.
-    #[inline]
-    #[doc(hidden)]
-    pub fn at(&self, place: usize) -> &M {
-        &self.messages.0[place].1
     }
     /// The messages in the order of their senders.
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &M> + ExactSizeIterator {
@@ -436,7 +425,6 @@ impl Mailbox<usize> {
 }
 
 /// [`Mailbox::mean_ranked`] for the evaluator, whose numbers have 64 bits on every target.
-#[doc(hidden)]
 pub fn mean_ranked(mut numbers: Vec<u64>, first: usize, step: usize, count: usize) -> Option<u64> {
     numbers.sort_unstable();
     // A faulty process may send the largest number, so the sum needs a wider type.
@@ -510,4 +498,10 @@ pub fn each<M>(set: &Set<Pid>, f: impl Fn(Pid) -> Option<M>) -> Outbox<M> {
 /// Sends nothing.
 pub fn silent<M>() -> Outbox<M> {
     Outbox::Silent
+}
+
+/// The message at a place in the order of process ids.
+#[inline]
+pub fn message_at<M>(mailbox: &Mailbox<M>, place: usize) -> &M {
+    &mailbox.messages.0[place].1
 }

@@ -1,4 +1,4 @@
-//! Calls the compiled functions of an algorithm on untyped values. **No stable API.**
+//! Calls the compiled functions of an algorithm on untyped values.
 //!
 //! For example, `halted::<P>(&state)` converts the state to a `P`, and returns a panic as an error.
 
@@ -10,6 +10,7 @@ use crate::{
 };
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+/// [`Process::init`].
 pub fn init<P: Process>(input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
     let (input, context) = (typed(input)?, context::<P>(at)?);
     let state = caught(|| P::init(input, &context))?;
@@ -17,21 +18,25 @@ pub fn init<P: Process>(input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> 
     without_choice(state.to_datum(), &context)
 }
 
+/// [`Process::halted`].
 pub fn halted<P: Process>(state: &Datum) -> Result<bool, Stuck> {
     let state: P = typed(state)?;
     caught(|| state.halted())
 }
 
+/// [`Process::coordinator`].
 pub fn coordinator<P: Process>(phase: Phase, n: usize, parameters: &Datum) -> Result<Pid, Stuck> {
     let parameters = typed(parameters)?;
     caught(|| P::coordinator(phase, n, &parameters))
 }
 
+/// [`Process::faults`].
 pub fn faults<P: Process>(parameters: &Datum) -> Result<Faults, Stuck> {
     let parameters = typed(parameters)?;
     caught(|| P::faults(&parameters))
 }
 
+/// [`Round::send`] of round `k` of the phase.
 pub fn send<P: Process>(k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
     let (state, context) = (typed::<P>(state)?, context::<P>(at)?);
     let outbox =
@@ -40,6 +45,7 @@ pub fn send<P: Process>(k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outb
     without_choice(outbox, &context)
 }
 
+/// [`Round::update`] of round `k` of the phase. Returns the new state.
 pub fn update<P: Process>(
     k: usize,
     state: &Datum,
@@ -55,6 +61,7 @@ pub fn update<P: Process>(
     Ok(state.to_datum())
 }
 
+/// [`Round::ready`] of round `k` of the phase.
 pub fn ready<P: Process>(
     k: usize,
     state: &Datum,
@@ -68,6 +75,7 @@ pub fn ready<P: Process>(
     without_choice(progress, &context)
 }
 
+/// Evaluates a function of the specification on its subject.
 pub fn holds<P: Process>(spec: &Spec<P>, of: Subject<'_>) -> Result<bool, Stuck> {
     let system = |data| {
         System::<P>::from_data(data)
@@ -100,10 +108,12 @@ pub fn holds<P: Process>(spec: &Spec<P>, of: Subject<'_>) -> Result<bool, Stuck>
     }
 }
 
+/// The typed value of `datum`, or an error that names both sorts.
 pub fn typed<T: Value>(datum: &Datum) -> Result<T, Stuck> {
     T::from_datum(datum).ok_or_else(|| Stuck::Sort(format!("{datum} is not a {}", T::sort())))
 }
 
+/// The typed context of a moment.
 pub fn context<P: Process>(at: &Moment<'_>) -> Result<Context<P::Parameters, P::Request>, Stuck> {
     let request = at.request.map(typed::<P::Request>).transpose()?;
     let context =

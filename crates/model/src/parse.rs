@@ -2,7 +2,7 @@
 //! `Some(3)`, `(1, false)`.
 
 use crate::datum::{Datum, Sort, leak_names};
-use crate::{MAX_PROCESSES, Phase, Pid};
+use crate::{MAX_PROCESSES, Pid, phase_from_u64};
 use std::fmt;
 use std::sync::Arc;
 
@@ -203,7 +203,7 @@ impl<'a> Parser<'a> {
             }
             Sort::Phase => {
                 self.eat("φ");
-                Datum::Phase(Phase::from_u64(self.read("a phase number")?))
+                Datum::Phase(phase_from_u64(self.read("a phase number")?))
             }
             Sort::Tuple(sorts) => {
                 let fields: Vec<(&'static str, Sort)> =

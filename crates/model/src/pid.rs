@@ -59,17 +59,6 @@ impl Phase {
     pub const fn new(number: usize) -> Phase {
         Phase(number as u64)
     }
-    /// For the tools, in which an algorithm's `usize` has 64 bits on every target.
-    #[doc(hidden)]
-    #[inline]
-    pub const fn from_u64(number: u64) -> Phase {
-        Phase(number)
-    }
-    #[doc(hidden)]
-    #[inline]
-    pub const fn to_u64(self) -> u64 {
-        self.0
-    }
     /// Its number, from 0.
     #[inline]
     pub const fn number(self) -> usize {
@@ -98,6 +87,18 @@ impl Phase {
     pub fn rotate_from(self, first: Pid, n: usize) -> Pid {
         Pid::new(((self.0 % n as u64) as usize + first.index()) % n)
     }
+}
+
+/// The phase with this number. In the tools, an algorithm's `usize` has 64 bits on every target.
+#[inline]
+pub const fn phase_from_u64(number: u64) -> Phase {
+    Phase(number)
+}
+
+/// The inverse of [`phase_from_u64`].
+#[inline]
+pub const fn phase_to_u64(phase: Phase) -> u64 {
+    phase.0
 }
 
 impl fmt::Debug for Phase {

@@ -1,7 +1,7 @@
 //! The traits that algorithms implement: the state, the process, its rounds.
 
 use crate::datum::{Datum, Sort};
-pub use crate::faults::Faults;
+pub use crate::faults::{Faults, max_byzantine};
 use crate::ir::Field;
 use crate::mailbox::{Mailbox, Outbox, Pool};
 use crate::value::{Sequence, Value};
@@ -205,14 +205,12 @@ pub trait Rounds<P: Process>: 'static {
         visitor: W,
     ) -> W::Output;
     /// The position of the first round of a component.
-    #[doc(hidden)]
     fn heardof_position(_component: std::any::TypeId) -> Option<usize> {
         None
     }
 }
 
 /// `a::b::Exchange<u64>` → `Exchange`
-#[doc(hidden)]
 pub fn short_name(path: &'static str) -> &'static str {
     let path = path.split('<').next().unwrap_or(path);
     path.rsplit("::").next().unwrap_or(path)
@@ -261,18 +259,21 @@ pub trait Then<Next: Process>: Process {
 
 /// The bodies of the provided methods of [`Process`] and [`Round`], which the attributes also
 /// write.
-#[doc(hidden)]
 pub mod provided {
     use super::{Faults, Phase, Pid, Progress};
 
+    /// A process never halts.
     pub const HALTED: bool = false;
+    /// Messages may only be missing.
     pub const FAULTS: Faults = Faults::Benign;
 
+    /// The coordinator rotates.
     #[inline]
     pub fn coordinator(phase: Phase, n: usize) -> Pid {
         phase.rotate(n)
     }
 
+    /// A round ends when all processes were heard, or at its deadline.
     #[inline]
     pub fn ready(received: usize, n: usize) -> Progress {
         if received == n { Progress::GoAhead } else { Progress::Deadline }

@@ -58,20 +58,16 @@ pub trait ProcessText {
         None
     }
     /// Offers the structs and enums of a `#[pure] mod` around the algorithm.
-    #[doc(hidden)]
     fn declare_local_types(_: &mut Declarations) {}
     /// Visits the algorithms whose `init` it calls.
-    #[doc(hidden)]
     fn visit_called<V: ComponentVisitor>(_: &mut V) {}
     /// The lines of [`Algorithm::surroundings`].
-    #[doc(hidden)]
     fn heardof_surroundings() -> &'static str {
         ""
     }
 }
 
 /// Learns the types of the algorithms inside another.
-#[doc(hidden)]
 pub trait ComponentVisitor {
     /// The algorithm of the next component of the phase.
     fn declared<A: Described>(&mut self);
@@ -101,10 +97,8 @@ pub trait RoundTexts<P> {
     /// One for each round.
     fn texts() -> Vec<RoundSource>;
     /// [`Value::declare`] for each message type.
-    #[doc(hidden)]
     fn declare_messages(_: &mut Declarations) {}
     /// Visits the algorithms of the components.
-    #[doc(hidden)]
     fn visit_components<V: ComponentVisitor>(_: &mut V) {}
 }
 

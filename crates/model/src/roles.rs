@@ -1,4 +1,4 @@
-//! Roles as the tools see them. **No stable API.**
+//! Roles as the tools see them.
 //!
 //! `heardof::roles` is written in the language, so every tool sees a parameter with a map from
 //! processes to variants. The map is recognised by the reserved name of its field. It has an entry
@@ -95,7 +95,6 @@ fn map_of(roles: &[Datum]) -> Datum {
 
 impl Sort {
     /// The sort of a role, if it is a `Roles` or its contents.
-    #[doc(hidden)]
     pub fn as_roles(&self) -> Option<&Sort> {
         let Sort::Struct(_, fields) = self else { return None };
         match fields.as_slice() {
@@ -110,13 +109,11 @@ impl Sort {
     }
 
     /// Whether it has a `Roles` inside.
-    #[doc(hidden)]
     pub fn has_roles(&self) -> bool {
         self.any(&|part| part.as_roles().is_some())
     }
 
     /// As [`Sort::any`], without the roles of these parameters.
-    #[doc(hidden)]
     pub fn any_besides_roles(&self, test: &dyn Fn(&Sort) -> bool) -> bool {
         match self {
             _ if self.as_roles().is_some() => false,
@@ -129,7 +126,6 @@ impl Sort {
 
     /// The value of this sort of roles in which the processes have `roles`, in the order of their
     /// ids.
-    #[doc(hidden)]
     pub fn assigning(&self, roles: &[Datum]) -> Datum {
         self.around_roles(map_of(roles))
     }
@@ -159,7 +155,6 @@ impl Sort {
 
 impl Datum {
     /// The assignment, if it is a `Roles` or its contents.
-    #[doc(hidden)]
     pub fn as_roles(&self) -> Option<&Assignment> {
         let Datum::Struct(_, names, fields) = self else { return None };
         match (*names, fields.as_slice()) {

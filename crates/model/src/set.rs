@@ -9,7 +9,6 @@ use std::fmt;
 /// Most come in order, and cost a comparison each. The others are sorted as places in the list, by
 /// code that is compiled once: the sorting of `std`, once for every type and every iterator that a
 /// set is made of, was a tenth of the code of an algorithm.
-#[doc(hidden)]
 pub fn sort<T>(items: &mut Vec<T>, compare: impl Fn(&T, &T) -> Ordering) {
     if items.is_sorted_by(|a, b| compare(a, b).is_le()) {
         return;
@@ -26,7 +25,6 @@ fn sorted_places(len: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<
 }
 
 /// The elements of both ordered lists in order; of equal ones that of `first`.
-#[doc(hidden)]
 pub fn merged<T: Clone>(first: &[T], second: &[T], compare: impl Fn(&T, &T) -> Ordering) -> Vec<T> {
     let mut all = Vec::with_capacity(first.len() + second.len());
     let mut rest = second;
@@ -82,8 +80,7 @@ impl<T: Ord> FromIterator<T> for Set<T> {
 
 impl<T: Ord> Set<T> {
     /// Apart from `from_iter`, which is compiled for every iterator.
-    #[doc(hidden)]
-    pub fn of_list(mut items: Vec<T>) -> Self {
+    pub(crate) fn of_list(mut items: Vec<T>) -> Self {
         sort(&mut items, T::cmp);
         items.dedup();
         Set(Elements(items))

@@ -1,4 +1,4 @@
-//! What signatures mean: which messages a faulty process can make. **No stable API.**
+//! What signatures mean: which messages a faulty process can make.
 //!
 //! `heardof::signatures` is written in the language, so every tool sees three structs and their
 //! helpers. They are recognised by fields with a reserved prefix. The key in a state is the set of
@@ -42,7 +42,6 @@ pub fn is_library<'a>(function: &str, types: impl IntoIterator<Item = &'a Sort>)
 
 impl Sort {
     /// The sort of the statement, if it is a `Signed`.
-    #[doc(hidden)]
     pub fn as_signed(&self) -> Option<&Sort> {
         let Sort::Struct("Signed", fields) = self else { return None };
         if let [("signer", Sort::Pid), ("heardof_value", statement)] = fields.as_slice() {
@@ -53,14 +52,12 @@ impl Sort {
     }
 
     /// The sort of the statement, if it is a `Certificate`.
-    #[doc(hidden)]
     pub fn as_certificate(&self) -> Option<&Sort> {
         let Sort::Struct("Certificate", fields) = self else { return None };
         if let [("heardof_value", statement)] = fields.as_slice() { Some(statement) } else { None }
     }
 
     /// The sort of the statements, if it is a `SigningKey`.
-    #[doc(hidden)]
     pub fn as_signing_key(&self) -> Option<&Sort> {
         let Sort::Struct("SigningKey", fields) = self else { return None };
         if let [("heardof_signed", Sort::Set(statement))] = fields.as_slice() {
@@ -71,13 +68,11 @@ impl Sort {
     }
 
     /// Whether it is one of these three.
-    #[doc(hidden)]
     pub fn is_of_signatures(&self) -> bool {
         self.as_signed().or(self.as_certificate()).or(self.as_signing_key()).is_some()
     }
 
     /// The sorts of the statements of all these three inside.
-    #[doc(hidden)]
     pub fn statements(&self) -> Vec<Sort> {
         let found = RefCell::new(vec![]);
         self.any(&|part| {
@@ -90,13 +85,11 @@ impl Sort {
     }
 
     /// The sort of the statements inside. An algorithm has only one.
-    #[doc(hidden)]
     pub fn statement(&self) -> Option<Sort> {
         self.statements().pop()
     }
 
     /// Whether it has one of these three inside.
-    #[doc(hidden)]
     pub fn has_signatures(&self) -> bool {
         self.any(&Sort::is_of_signatures)
     }

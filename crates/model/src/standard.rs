@@ -1,4 +1,4 @@
-//! How the frozen types [`Sort`] and [`Datum`] carry `Result` and `Duration`. **No stable API.**
+//! How the frozen types [`Sort`] and [`Datum`] carry `Result` and `Duration`.
 //!
 //! | Rust | sort |
 //! |---|---|
@@ -31,14 +31,12 @@ pub const NANOS_PER_SECOND: u32 = 1_000_000_000;
 
 impl Sort {
     /// `Result<value, error>`
-    #[doc(hidden)]
     pub fn result(value: Sort, error: Sort) -> Sort {
         let [ok, err] = RESULT_VARIANTS;
         Sort::Enum(RESULT, vec![(ok, vec![("0", value)]), (err, vec![("0", error)])])
     }
 
     /// The sorts of the value and of the error, if it is a `Result`.
-    #[doc(hidden)]
     pub fn as_result(&self) -> Option<[&Sort; 2]> {
         let Sort::Enum(RESULT, variants) = self else { return None };
         let content = |k: usize| Some(&variants.get(k)?.1.first()?.1);
@@ -46,21 +44,18 @@ impl Sort {
     }
 
     /// `Duration`
-    #[doc(hidden)]
     pub fn duration() -> Sort {
         let [secs, nanos] = DURATION_FIELDS;
         Sort::Struct(DURATION, vec![(secs, Sort::Word("u64")), (nanos, Sort::Word(NANOSECONDS))])
     }
 
     /// Whether it is the `Duration` of std.
-    #[doc(hidden)]
     pub fn is_duration(&self) -> bool {
         matches!(self, Sort::Struct(DURATION, fields) if matches!(fields[..], [_, (_, Sort::Word(NANOSECONDS))]))
     }
 
     /// Whether it is a struct or an enum that stands for a type of std. Its name does not identify
     /// such a type.
-    #[doc(hidden)]
     pub fn is_of_std(&self) -> bool {
         self.as_btree().is_some() || self.as_result().is_some() || self.is_duration()
     }

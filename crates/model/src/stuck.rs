@@ -26,25 +26,21 @@ const UNSPECIFIED: &str = "Rust does not specify ";
 
 impl Stuck {
     /// The reason for the panic of `range` on a `BTreeMap` or a `BTreeSet`.
-    #[doc(hidden)]
     pub const REVERSED_RANGE: &str = "the start of `range` is greater than its end";
 
     /// Whether this is the panic of `range`. std documents it, but omits it for a collection that
     /// has never had an element.
-    #[doc(hidden)]
     pub fn is_reversed_range(&self) -> bool {
         matches!(self, Stuck::Panic(what) if what.contains(Stuck::REVERSED_RANGE))
     }
 
     /// The result depends on `what` the standard library leaves open. It is a [`Stuck::Sort`], from
     /// which no tool derives a verdict.
-    #[doc(hidden)]
     pub fn unspecified(what: &str) -> Stuck {
         Stuck::Sort(format!("{UNSPECIFIED}{what}"))
     }
 
     /// Whether compiled code may or may not panic here.
-    #[doc(hidden)]
     pub fn is_unspecified(&self) -> bool {
         matches!(self, Stuck::Sort(what) if what.starts_with(UNSPECIFIED))
     }

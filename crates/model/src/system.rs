@@ -82,25 +82,9 @@ impl<P: Process> System<P> {
             byzantine,
         })
     }
-    /// Untyped.
-    pub fn to_data(&self) -> SystemData {
-        SystemData {
-            now: self.now.iter().map(P::to_datum).collect(),
-            first: self.first.iter().map(P::to_datum).collect(),
-            round: self.round,
-            parameters: self.parameters.to_datum(),
-            kernel: self.kernel.clone(),
-            byzantine: self.byzantine.clone(),
-        }
-    }
     /// The same where these processes do not follow the text.
     pub fn without(&self, byzantine: Set<Pid>) -> Self {
         System { byzantine, ..self.clone() }
-    }
-    /// The processes that do not follow the text.
-    #[doc(hidden)]
-    pub fn byzantine(&self) -> &Set<Pid> {
-        &self.byzantine
     }
     /// The local states in the order of process ids.
     pub fn states(&self) -> &[P] {
@@ -243,4 +227,9 @@ impl<P: Process> System<P> {
             byzantine,
         }
     }
+}
+
+/// The processes of `system` that do not follow the text.
+pub fn byzantine_of<P: Process>(system: &System<P>) -> &Set<Pid> {
+    &system.byzantine
 }

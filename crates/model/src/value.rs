@@ -55,7 +55,6 @@ pub trait Value: Clone + Eq + Hash + fmt::Debug + Send + Sync + 'static {
 }
 
 /// A `Vec` with the type of its elements erased.
-#[doc(hidden)]
 pub trait Sequence {
     /// The number of elements.
     fn length(&self) -> usize;
@@ -158,7 +157,7 @@ pub fn take<'a>(input: &mut &'a [u8], count: usize) -> Result<&'a [u8], DecodeEr
     }
 }
 
-#[doc(hidden)]
+/// Writes the length of a collection as four bytes.
 pub fn encode_len(len: usize, out: &mut Vec<u8>) {
     let len = u32::try_from(len).expect("collections in messages have fewer than 2^32 elements");
     out.extend(len.to_le_bytes());
@@ -166,7 +165,6 @@ pub fn encode_len(len: usize, out: &mut Vec<u8>) {
 
 /// A length is believed only as far as the bytes that are there could bear it: an element takes at
 /// least one byte.
-#[doc(hidden)]
 pub fn decode_len(input: &mut &[u8]) -> Result<usize, DecodeError> {
     let bytes = take(input, 4)?;
     let len = u32::from_le_bytes(bytes.try_into().expect("four bytes were taken")) as usize;
@@ -178,14 +176,12 @@ pub fn decode_len(input: &mut &[u8]) -> Result<usize, DecodeError> {
 }
 
 /// The size of a set or map. Its only element may take no bytes, as in `{()}`.
-#[doc(hidden)]
 pub fn decode_size(input: &mut &[u8]) -> Result<usize, DecodeError> {
     if **input == 1_u32.to_le_bytes() { take(input, 4).map(|_| 1) } else { decode_len(input) }
 }
 
 /// Writes the elements of a `Vec` or an array. One that takes no bytes, such as `()`, is written as
 /// a zero, so that [`decode_len`] bounds every length.
-#[doc(hidden)]
 pub fn encode_sequence<T>(
     elements: &[T],
     out: &mut Vec<u8>,
@@ -202,7 +198,6 @@ pub fn encode_sequence<T>(
 }
 
 /// Reads what [`encode_sequence`] wrote. `len` is the length of an array.
-#[doc(hidden)]
 pub fn decode_sequence<T>(
     input: &mut &[u8],
     len: Option<usize>,

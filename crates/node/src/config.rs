@@ -67,7 +67,7 @@ pub struct Config {
     pub farewell: bool,
     /// Whether a process that has all its outputs forwards them to stragglers, if
     /// [`Process::TRANSFERABLE`] allows it. Must be off if a property depends on which process
-    /// computed the outputs: see `heardof_core::ir::transfer::passes_on`.
+    /// computed the outputs: see `Typed::forwards_outputs`.
     ///
     /// [`Process::TRANSFERABLE`]: heardof_core::Process::TRANSFERABLE
     pub passes_on: bool,

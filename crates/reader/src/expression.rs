@@ -1,5 +1,5 @@
 //! Reads an expression as the body of one more helper of an algorithm. It needs no source file, so
-//! the algorithm may be a compiled one. **No stable API.**
+//! the algorithm may be a compiled one.
 //!
 //! Example: `s.count(|q| s[q].x == 0)`, with the variable `s` of the type `System`.
 

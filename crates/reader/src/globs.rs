@@ -47,7 +47,7 @@ pub fn constructors(
     module: usize,
     mentions: &Mentions,
 ) -> Vec<(Path, Constructor)> {
-    let globbed = mentions.internal.globbed.iter().map(|globbed| resolved(world, module, globbed));
+    let globbed = mentions.globbed.iter().map(|globbed| resolved(world, module, globbed));
     mentions.constructors.iter().cloned().chain(globbed).collect()
 }
 

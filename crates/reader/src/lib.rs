@@ -1,5 +1,5 @@
 //! Reads the file of an algorithm without a compiler: `paxos.rs` becomes the [`Algorithm`] that
-//! `describe` gives for the compiled text.
+//! `describe` gives for the compiled text. This crate is internal, and has no stable API.
 //!
 //! `heardof-syntax` reads the items, as the macros do; this crate adds what rustc contributes
 //! there: which code is compiled (`cfg`), which files are modules and which item a name means
@@ -29,7 +29,6 @@ mod cfg;
 mod components;
 mod diagnostic;
 mod durations;
-#[doc(hidden)]
 pub mod expression;
 mod file;
 mod globs;
@@ -42,11 +41,9 @@ mod items;
 mod lengths;
 mod members;
 mod names;
-#[doc(hidden)]
 pub mod outline;
 mod paths;
 mod plain;
-#[doc(hidden)]
 pub mod snapshot;
 mod spelling;
 mod texts;
@@ -91,7 +88,6 @@ pub struct Reading {
 pub type Load<'a> = &'a (dyn Fn(&Path) -> io::Result<Vec<u8>> + Sync);
 
 /// The directory in which the reader looks for the modules of the crate `heardof_algorithms`.
-#[doc(hidden)]
 pub const CATALOGUE: &str = "heardof_algorithms.builtin";
 
 /// The stack of the thread that reads. Nothing below [`MAX_BYTES`] and within the limits on nesting
@@ -112,7 +108,6 @@ pub fn read(path: &Path, load: Load<'_>, problems: &str) -> io::Result<Reading> 
 ///
 /// # Errors
 /// If there is no working directory, or no thread can be started.
-#[doc(hidden)]
 pub fn surroundings(files: &[File], load: Load<'_>) -> io::Result<BTreeSet<String>> {
     let paths = files.iter().map(|file| absolute(&file.path)).collect::<io::Result<Vec<_>>>()?;
     let text = |path: &Path| match paths.iter().position(|known| known == path) {

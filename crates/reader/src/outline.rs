@@ -1,5 +1,5 @@
 //! Where the functions of a file, their statements and their branches begin and end. The IR has
-//! only one position for each node. **No stable API.**
+//! only one position for each node.
 //!
 //! Example: `fn f(k: u8) -> u8 { if k > 0 { 1 } else { 2 } }` has one fork with two branches.
 

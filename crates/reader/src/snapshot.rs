@@ -1,4 +1,4 @@
-//! The files that were read, as a crate for rustc. **No stable API.**
+//! The files that were read, as a crate for rustc.
 //!
 //! Each text keeps its bytes and its place relative to the others, so rustc resolves modules and
 //! names by itself. Code is only added, at the ends of modules. For example, the first algorithm

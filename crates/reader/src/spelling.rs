@@ -39,13 +39,13 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
     imported::check(world, module, mentions);
     mistaken_items(world, module, mentions);
     let mut bare_patterns: Vec<&syn::Ident> = mentions.bare_patterns.iter().collect();
-    for globbed in &mentions.internal.globbed {
+    for globbed in &mentions.globbed {
         let (path, meaning) = globs::resolved(world, module, globbed);
         let is_of_module = matches!(meaning, Constructor::Struct(_));
         bare_patterns.extend((globbed.is_bare_pattern && is_of_module).then_some(&globbed.name));
         globbed.fields.iter().for_each(|count| has_all_fields(world, module, &path, *count));
     }
-    mentions.internal.globs.iter().for_each(|glob| globs::check(world, module, glob));
+    mentions.globs.iter().for_each(|glob| globs::check(world, module, glob));
     for name in bare_patterns {
         if world.find(module, &name.unraw().to_string(), Space::Value).is_none()
             && world.resolve(module, &name.clone().into(), Space::Type).is_some()

@@ -14,8 +14,7 @@ use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::declarations::Declarations;
 use heardof_core::describe::{
-    Contained, DescribeError, Passage, RoundSource, SpecSource, Texts, assemble_composed,
-    missing_members,
+    Contained, DescribeError, Passage, RoundSource, SpecSource, Texts, assemble, missing_members,
 };
 use heardof_core::ir::sorts::{MissingMember, SortError};
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
@@ -145,13 +144,13 @@ impl Definition<'_, '_> {
 fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm> {
     let world = definition.world;
     let contained = definition.contained()?;
-    let assemble = |local_types: Vec<Sort>| {
-        assemble_composed(texts.clone(), &declarations(world, &texts, local_types), &contained)
+    let with_types = |local_types: Vec<Sort>| {
+        assemble(texts.clone(), &declarations(world, &texts, local_types), &contained)
     };
     // Local types come second, so that those of unused code cannot disturb an algorithm.
-    let result = assemble(vec![]).or_else(|error| {
+    let result = with_types(vec![]).or_else(|error| {
         let local_types = local_types(definition, &texts);
-        if local_types.is_empty() { Err(error) } else { assemble(local_types) }
+        if local_types.is_empty() { Err(error) } else { with_types(local_types) }
     });
     let error = match result {
         Ok(algorithm) => return Some(algorithm),

@@ -1,7 +1,6 @@
 //! One function for each attribute: from the item below it to a plain struct. `Err` is the item as
 //! it was, and what is wrong with it is among the errors.
 
-#[doc(hidden)]
 pub mod component;
 mod members;
 mod process;

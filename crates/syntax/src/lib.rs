@@ -1,5 +1,5 @@
 //! The items of an algorithm as plain structs: what `#[process]`, `#[round]`, `#[spec]`,
-//! `#[problem]`, `#[pure]` and the derives read.
+//! `#[problem]`, `#[pure]` and the derives read. This crate is internal, and has no stable API.
 //!
 //! There is one reader of the Rust subset. The macros quote these structs beside the item;
 //! `heardof-reader` makes an algorithm of them without a compiler. Both report the same errors at
@@ -8,7 +8,7 @@
 //! The passes, each in a module of its own: [`parse`] (attributes and marks), [`valid`] (the shape
 //! of an item), [`lower`] (from Rust to the text of the IR, fail closed), and [`items`], which runs
 //! them for each attribute. [`mentions`] lists the names whose meaning the text assumes. Errors are
-//! collected in all passes ([`errors`]).
+//! collected in all passes ([`Errors`]).
 //!
 //! Worked example. Of
 //!
@@ -31,9 +31,8 @@
 
 #![forbid(unsafe_code)]
 
-#[doc(hidden)]
 pub mod aliases;
-pub mod errors;
+mod errors;
 mod inert;
 #[cfg(not(feature = "canaries"))]
 mod injected_bug;
@@ -43,11 +42,9 @@ pub mod items;
 pub mod lower;
 pub mod mentions;
 pub mod parse;
-pub mod sexp;
-#[doc(hidden)]
+mod sexp;
 pub mod surroundings;
 pub mod valid;
-#[doc(hidden)]
 pub mod visit;
 
 pub use errors::Errors;

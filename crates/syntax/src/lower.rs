@@ -53,7 +53,6 @@ mod expr;
 mod flow;
 mod guard;
 mod hygiene;
-#[doc(hidden)]
 pub mod imports;
 mod iteration;
 mod macros;

@@ -63,15 +63,6 @@ pub struct Mentions {
     pub built_in_members: Vec<Path>,
     /// The macros that are called.
     pub macros: Vec<Path>,
-    #[doc(hidden)]
-    pub internal: Internal,
-}
-
-/// The mentions that only the reader and the macros need.
-#[doc(hidden)]
-#[derive(Default)]
-#[non_exhaustive]
-pub struct Internal {
     /// The enums that a block imports by a glob.
     pub globs: Vec<Glob>,
     /// The names of structs and variants that these may provide. [`Mentions`] leaves them out.
@@ -83,7 +74,6 @@ pub struct Internal {
 }
 
 /// The name of a struct or a variant inside a block with `use Kind::*`.
-#[doc(hidden)]
 #[non_exhaustive]
 pub struct Globbed {
     /// The enums to search, in order.
@@ -137,7 +127,7 @@ impl Mentions {
         let is_relied_on = |path: &&Path| match single(path).as_deref() {
             Some(name) if self.type_parameters.iter().any(|p| p == name) => false,
             Some(name) if CONTAINERS.contains(&name) => {
-                self.internal.has_typed_operation || has_name(path.to_token_stream(), &INTEGERS)
+                self.has_typed_operation || has_name(path.to_token_stream(), &INTEGERS)
             }
             Some(name) => name == "bool" || INTEGERS.contains(&name),
             None => false,
@@ -189,11 +179,10 @@ impl Collector<'_> {
             return;
         }
         let (body, globs) = imports::expand(body, &mut Errors::default());
-        self.found.internal.globs.extend(globs);
+        self.found.globs.extend(globs);
 
         self.type_parameters(&sig.generics);
-        self.found.internal.has_typed_operation |=
-            has_name(body.to_token_stream(), &DECIDED_BY_RESULT);
+        self.found.has_typed_operation |= has_name(body.to_token_stream(), &DECIDED_BY_RESULT);
         self.parameters.clear();
         for input in &sig.inputs {
             let FnArg::Typed(typed) = input else { continue };
@@ -219,7 +208,7 @@ impl Collector<'_> {
 
     fn pattern(&mut self, path: &Path, all_fields: Option<usize>) {
         if let Some(globbed) = self.globbed(path) {
-            return self.found.internal.globbed.push(Globbed { fields: all_fields, ..globbed });
+            return self.found.globbed.push(Globbed { fields: all_fields, ..globbed });
         }
         self.found.constructors.push((path.clone(), constructor(path)));
         self.found.complete_patterns.extend(all_fields.map(|count| (path.clone(), count)));
@@ -228,7 +217,7 @@ impl Collector<'_> {
     fn bare_pattern(&mut self, name: &Ident) {
         let path = name.clone().into();
         if let Some(globbed) = self.globbed(&path) {
-            return self.found.internal.globbed.push(Globbed {
+            return self.found.globbed.push(Globbed {
                 fields: Some(0),
                 is_bare_pattern: true,
                 ..globbed
@@ -274,7 +263,7 @@ impl Collector<'_> {
     fn path(&mut self, e: &syn::ExprPath) {
         self.indirect_path(e);
         if single(&e.path).is_some_and(|name| names::is_result_variant(&name)) {
-            self.found.internal.results.push(e.path.segments[0].ident.clone());
+            self.found.results.push(e.path.segments[0].ident.clone());
         }
         if let [.., owner, _] = names::segments(&e.path).as_slice()
             && names::STANDARD_OWNERS

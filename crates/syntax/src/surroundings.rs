@@ -1,5 +1,4 @@
 //! The *surroundings* of an algorithm: the ordinary Rust that may decide what its names mean.
-//! **No stable API.**
 //!
 //! An attribute sees only its own item. For example, the IR has `Ord::max` for `a.max(b)`, also
 //! beside `impl Ballot { fn max(..) }`. The reader sees that method, and `prove` records the
@@ -53,6 +52,7 @@ pub fn of_file(file: &Path, load: Load<'_>) -> BTreeSet<String> {
 pub fn of_process(file: &Path, at: LineColumn, load: Load<'_>) -> Option<BTreeSet<String>> {
     const MARKER: &str = "__heardof_this_process";
     let text = load(file)?;
+    // The columns of rustc do not count a byte-order mark.
     let text = text.trim_start_matches('\u{feff}');
     let line: usize = text.split_inclusive('\n').take(at.line.checked_sub(1)?).map(str::len).sum();
     let (column, _) = text[line..].char_indices().nth(at.column)?;

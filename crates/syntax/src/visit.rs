@@ -1,4 +1,4 @@
-//! The visitor of `syn`, compiled once. **No stable API.**
+//! The visitor of `syn`, compiled once.
 //!
 //! `syn` instantiates its walk of the whole syntax tree for each type of visitor. This module has
 //! the same trait and functions, but walks through a trait object. For example, a `visit_expr` calls

@@ -1,6 +1,6 @@
 //! The grammar of ordinary Rust has every operation that the generator from the table lacks.
 
-use heardof_builtins::current::{Builtin, Derived};
+use heardof_builtins::{Builtin, Derived};
 use heardof_campaign::ordinary::{every_production, loops};
 use heardof_campaign::reading::read;
 use heardof_campaign::synthesize::operations;

@@ -4,7 +4,7 @@
 //! An entry looks like ``- `len() -> usize`: The number of elements.`` It is marked if the prover
 //! has no formula for a sample call.
 
-use heardof_builtins::current::{
+use heardof_builtins::{
     Bound, Builtin, DURATION, Derived, DerivedOwner, Effects, ORDERING, Owner, Parameter,
     Signature, TIME, Type, U64, U128, as_result,
 };

@@ -3,7 +3,6 @@
 use heardof_catalogue::registry;
 use heardof_cli::Campaign;
 use heardof_core::ir;
-use heardof_core::ir::lifetime::{Lifetime, promises_outputs};
 use heardof_sim::{FaultKind, Swarm, Tally, What};
 use heardof_test_support::by_tier;
 use std::process::Command;
@@ -25,7 +24,8 @@ fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
     let runs = by_tier(30, 100);
     let mut silent = FaultKind::ALL.to_vec();
     for entry in registry().right() {
-        let is_long_lived = Lifetime::of(entry.machine.algorithm()).is_long_lived();
+        let typed = entry.machine.typed_program().expect("it is well typed");
+        let is_long_lived = typed.lifetime().is_long_lived();
         let tally = with(
             &entry.name,
             Swarm { slots: if is_long_lived { 2 } else { 20 }, ..Swarm::default() },
@@ -52,11 +52,7 @@ fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
             .specs
             .iter()
             .any(|spec| spec.kind == ir::SpecKind::Termination);
-        assert!(
-            !terminates || is_long_lived || promises_outputs(entry.machine.algorithm()),
-            "{}",
-            entry.name
-        );
+        assert!(!terminates || is_long_lived || typed.promises_outputs(), "{}", entry.name);
         assert!(
             !terminates || is_long_lived || deciding * by_tier(4, 2) > tally.pairs,
             "{}: {} of {} need not decide",

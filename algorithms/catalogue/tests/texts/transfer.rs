@@ -4,7 +4,7 @@
 //! `BLESS=1 cargo test -p heardof-catalogue transfer -- --include-ignored` writes the golden list
 //! anew.
 
-use heardof_core::ir::transfer::{Transfer, transfers};
+use heardof_core::ir::transfer::Transfer;
 use std::fmt::Write;
 use std::path::Path;
 
@@ -14,8 +14,8 @@ fn every_claim_is_classified() {
     let registry = heardof_catalogue::registry();
     let mut page = String::new();
     for entry in registry.entries() {
-        let algorithm = entry.machine.algorithm();
-        for (spec, transfer) in transfers(algorithm) {
+        let typed = entry.machine.typed_program().expect("it is well typed");
+        for (spec, transfer) in typed.transfers() {
             let _ = writeln!(page, "{} {}: {transfer}", entry.name, spec.name);
         }
     }
@@ -37,7 +37,8 @@ fn what_consensus_and_atomic_commit_ask_for_transfers() {
     let registry = heardof_catalogue::registry();
     let mut claims = 0;
     for entry in registry.entries() {
-        for (spec, transfer) in transfers(entry.machine.algorithm()) {
+        let typed = entry.machine.typed_program().expect("it is well typed");
+        for (spec, transfer) in typed.transfers() {
             let Some(problem) = &spec.problem else { continue };
             let expected = match spec.name.as_str() {
                 "agreement" | "comparability" | "closeness" | "unanimity" | "termination" => {

@@ -3,7 +3,7 @@
 //! Example: with 7 in the pool, `(0, 1)` has the variants `(7, 1)`, `(0, 7)` and `(7, 7)`.
 
 use heardof_core::datum::leak_names;
-use heardof_core::{Bounds, Datum, Phase, Pid, Sort};
+use heardof_core::{Bounds, Datum, Phase, Pid, Sort, phase_from_u64, phase_to_u64};
 use heardof_lean::SortedSet;
 use std::cell::RefCell;
 use std::ops::Range;
@@ -45,7 +45,7 @@ impl Pool {
     /// Adds a number, if `sort` has it and the enumeration within `bounds` does not.
     pub(crate) fn add_number(&mut self, sort: &Sort, number: i128, bounds: &Bounds) {
         let value = match sort {
-            Sort::Phase => u64::try_from(number).ok().map(|k| Datum::Phase(Phase::from_u64(k))),
+            Sort::Phase => u64::try_from(number).ok().map(|k| Datum::Phase(phase_from_u64(k))),
             _ => sort.number(number),
         };
         if let Some(value) = value.filter(|_| !enumerated(sort, bounds).contains(&number)) {
@@ -207,7 +207,7 @@ pub(crate) fn number_of(value: &Datum) -> Option<i128> {
     match value {
         Datum::Nat(number) => Some((*number).into()),
         Datum::Int(number) => Some((*number).into()),
-        Datum::Phase(phase) => Some(phase.to_u64().into()),
+        Datum::Phase(phase) => Some(phase_to_u64(*phase).into()),
         _ => None,
     }
 }

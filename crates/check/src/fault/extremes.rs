@@ -3,7 +3,7 @@
 //! Example: with `u8` as the sort, `(1, 0)` gives `(255, 0)`, `(1, 255)` and `(255, 255)`.
 
 use crate::domain::replaced;
-use heardof_core::{Datum, Phase, Sort};
+use heardof_core::{Datum, Sort, phase_from_u64};
 use heardof_lean::SortedSet;
 
 /// The `messages`, followed by their variants in which one number of `sorts`, or all of them, is at
@@ -51,7 +51,7 @@ impl Replacement<'_> {
         match (sort.range(), self.is_largest) {
             (Some(range), true) => sort.number(*range.end()),
             (Some(range), false) => sort.number(*range.start()).filter(|_| *range.start() < 0),
-            (None, true) => Some(Datum::Phase(Phase::from_u64(u64::MAX))),
+            (None, true) => Some(Datum::Phase(phase_from_u64(u64::MAX))),
             (None, false) => None,
         }
     }

@@ -7,6 +7,8 @@ use crate::ir::Field;
 use crate::process::{Progress, State};
 use crate::value::{DecodeError, Value};
 use crate::{broadcast, silent};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::any::Any;
 use std::sync::Arc;
 
@@ -161,35 +163,27 @@ fn dumb_step<P: Process>(system: &System<P>, choice: &Choice<P>) -> Vec<P> {
     )
 }
 
-/// A pseudo-random sequence (SplitMix64).
-pub(crate) fn random(seed: &mut u64) -> u64 {
-    *seed = seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    let z = (*seed ^ (*seed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    z ^ (z >> 31)
-}
-
 fn subset(n: usize, bits: u64) -> Set<Pid> {
     Pid::all(n).filter(|p| bits >> p.index() & 1 == 1).collect()
 }
 
 fn agrees_with_the_twin<P: Process<Input = u64> + State<Parameters = (), Request = u8>>(seed: u64) {
-    let mut bits = seed;
-    let n = 1 + random(&mut bits) as usize % 5;
+    let mut random = SplitMix64::seed_from_u64(seed);
+    let n = 1 + random.next_u64() as usize % 5;
     let first = Pid::all(n).map(|p| {
         P::init(
-            random(&mut bits) % 4,
+            random.next_u64() % 4,
             &Context::new(p, n, 0, crate::Phase::new(0), Pid::new(0), ()),
         )
     });
     let mut system: System<P> = System::start(first.collect(), ());
     for round in 0..8 {
         let heard: Vec<Set<Pid>> =
-            (0..n).map(|_| subset(n, random(&mut bits) | random(&mut bits))).collect();
+            (0..n).map(|_| subset(n, random.next_u64() | random.next_u64())).collect();
         let choice = Choice::new(heard.clone())
-            .with_coins((0..n).map(|_| random(&mut bits) & 1 == 1).collect())
-            .with_requests((0..n).map(|_| (random(&mut bits) & 1 == 1).then_some(2)).collect())
-            .with_acting(subset(n, random(&mut bits) | random(&mut bits)));
+            .with_coins((0..n).map(|_| random.next_u64() & 1 == 1).collect())
+            .with_requests((0..n).map(|_| (random.next_u64() & 1 == 1).then_some(2)).collect());
+        let choice = Choice { acting: subset(n, random.next_u64() | random.next_u64()), ..choice };
         let (next, observed) = observe(&system, &choice);
         assert_eq!(next.states(), dumb_step(&system, &choice), "seed {seed}, round {round}");
         assert_eq!(next, step(&system, &choice), "seed {seed}: observing changes nothing");

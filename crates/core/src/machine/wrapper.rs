@@ -1,4 +1,4 @@
-//! A machine that passes its calls on to another one. **No stable API.**
+//! A machine that passes its calls on to another one.
 //!
 //! Example: a wrapper that counts messages implements [`Wrapper::inner`] and [`Wrapper::on_send`]. All
 //! other calls, `restart` too, reach the inner machine as they are.

@@ -1,4 +1,4 @@
-//! Records which branches of `send`, `update` and their helpers a program takes. **No stable API.**
+//! Records which branches of `send`, `update` and their helpers a program takes.
 //!
 //! [`Program::recording`] compiles a mark into each branch of an `if` or a `match`. For example,
 //! after calls in which `p.leader` was always false, [`Branches::untaken`] has the [`Way::Then`] of
@@ -81,21 +81,18 @@ impl Program {
     ///
     /// # Errors
     /// If the types of the algorithm do not fit.
-    #[doc(hidden)]
     pub fn recording(algorithm: &Algorithm) -> Result<(Program, Branches), SortError> {
         Ok(Program::recording_typed(Arc::new(Typed::new(algorithm)?)))
     }
 
-    /// The same for a typed program. **No stable API.**
-    #[doc(hidden)]
+    /// The same for a typed program.
     pub fn recording_typed(typed: Arc<Typed>) -> (Program, Branches) {
         let mut branches = Branches::default();
         let marks = branches.collect(&typed);
         (Program::with_marks(typed, &marks, None), branches)
     }
 
-    /// A program that sets these marks in all of its functions. **No stable API.**
-    #[doc(hidden)]
+    /// A program that sets these marks in all of its functions.
     pub fn marking(typed: Arc<Typed>, marks: &Marks) -> Program {
         Program::with_marks(typed, &Marks::new(), Some(marks))
     }

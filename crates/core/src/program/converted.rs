@@ -131,7 +131,7 @@ pub(super) fn digest(value: &AnyValue, start: u64) -> u64 {
         Bare::Nat(k) => mix(*k),
         Bare::Int(k) => mix(k.cast_unsigned()),
         Bare::Pid(p) => mix(p.index() as u64),
-        Bare::Phase(p) => mix(p.to_u64()),
+        Bare::Phase(p) => mix(crate::phase_to_u64(*p)),
         Bare::Fields(parts) | Bare::Set(parts) => all(parts, parts.len()),
         Bare::Variant(k, parts) => all(parts, *k as usize),
         Bare::Map(entries) => entries

@@ -12,8 +12,7 @@ use crate::semantics::{Stuck, Subject};
 use crate::typed::{Expr, Variable};
 use crate::{Datum, Pid};
 
-/// An expression of a [`Program`]'s specification, with its own free variables. **No stable API.**
-#[doc(hidden)]
+/// An expression of a [`Program`]'s specification, with its own free variables.
 #[derive(Debug)]
 pub struct Fragment {
     /// The number of the program that it was compiled for.

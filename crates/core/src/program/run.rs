@@ -18,6 +18,7 @@ use super::value::{AnyValue, Bare};
 use super::{Program, answer};
 use crate::ir::Op;
 use crate::mailbox::Unread;
+use crate::mailbox::message_at;
 use crate::semantics::Stuck;
 use crate::semantics::arithmetic;
 use crate::{Datum, Mailbox, Map, Outbox, Pid, Progress};
@@ -255,9 +256,11 @@ impl<'a> Frame<'a> {
     fn message(&self, register: Register) -> Step<&AnyValue> {
         let index = self.register(register);
         match ((index >> 32).checked_sub(1), self.own_mailbox()) {
-            (None, Some(mailbox)) => Ok(mailbox.at(index as u32 as usize)),
+            (None, Some(mailbox)) => Ok(message_at(mailbox, index as u32 as usize)),
             (None, None) => wrong("no mailbox here"),
-            (Some(made), _) => Ok(self.memory.mailboxes[made as usize].at(index as u32 as usize)),
+            (Some(made), _) => {
+                Ok(message_at(&self.memory.mailboxes[made as usize], index as u32 as usize))
+            }
         }
     }
 

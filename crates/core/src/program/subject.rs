@@ -28,7 +28,7 @@ impl<'a> Snapshot<'a> {
             round: system.round(),
             parameters: &system.parameters().0,
             kernel: system.kernel(),
-            byzantine: system.byzantine(),
+            byzantine: crate::system::byzantine_of(system),
         }
     }
 
@@ -52,7 +52,7 @@ pub(super) struct HeardIn<'a> {
 
 impl<'a> HeardIn<'a> {
     pub(super) fn of(heard: &'a HeardOf<TextProcess>) -> HeardIn<'a> {
-        HeardIn { sets: heard.data(), parameters: &heard.parameters().0 }
+        HeardIn { sets: crate::heard_of::data_of(heard), parameters: &heard.parameters().0 }
     }
 }
 

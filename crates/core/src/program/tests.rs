@@ -5,10 +5,10 @@
 use super::subject::HeardIn;
 use super::*;
 use crate::heard_of::HeardOfData;
+use crate::ir::ascription::Ascription;
 use crate::ir::sample::algorithm;
 use crate::ir::text::{parse_expr, parse_functions};
-use crate::ir::{Speaks, SpecKind, SpecText};
-use crate::machine::interpreted::evaluate;
+use crate::ir::{Expr, Function, Speaks, SpecKind, SpecText};
 use crate::semantics::{Stuck, Subject};
 use crate::system::SystemData;
 use crate::typed::Ty;
@@ -487,19 +487,32 @@ fn a_system_can_be_chosen_at_run_time() {
     }
 }
 
+/// The value of a fragment whose free variables are the system `s`, the process `i` = p2, and
+/// `k` = 1 of the type `word`, which is also that of the result.
+fn value_of_part(text: &str, word: &'static str) -> Result<Datum, Stuck> {
+    let types = [("s", "System"), ("i", "Pid"), ("k", word)];
+    let body = types.iter().fold(parse_expr(text).expect(text), |body, (name, written)| {
+        Expr::new(Ascription { variable: Some(name), written }.around(body))
+    });
+    let params = types.iter().map(|(name, _)| name.to_string()).collect();
+    let mut algorithm = algorithm();
+    algorithm.functions.push(Function { name: "part".into(), params, body: Ok(body) });
+
+    let program = Program::new(&algorithm).expect(text);
+    let part = &program.typed().helpers[algorithm.functions.len() - 1];
+    let (subjects, values) = part.params.split_at(1);
+    let body = part.body.as_ref().expect("it is not native");
+    Fragment::new(&program, Speaks::State, subjects, values, body).value(
+        &program,
+        Subject::State(&system()),
+        &[(Sort::Pid, &Datum::Pid(Pid::new(2))), (Sort::Word(word), &Datum::Nat(1))],
+        &Sort::Word(word),
+    )
+}
+
 #[test]
 fn a_part_of_a_formula_is_evaluated_with_given_variables() {
-    let (machine, system) = (Interpreted::new(algorithm()), system());
-    let values = [("i", Datum::Pid(Pid::new(2))), ("k", Datum::Nat(1))];
-    let value = |text| {
-        evaluate(&machine, &parse_expr(text).expect(text), Subject::State(&system), &["s"], &values)
-    };
-    assert_eq!(value("(op + (field (index s i) x) k)"), Ok(Datum::Nat(5)));
-    assert_eq!(value("(op - k 2)"), Err(Stuck::Underflow));
-    assert_eq!(value("(ascribe \"u8\" (op + k 255))"), Err(Stuck::Overflow));
-    let size = Subject::Size(4, &system.parameters);
-    assert_eq!(
-        evaluate(&machine, &parse_expr("(op - n (field q f))").unwrap(), size, &["n", "q"], &[]),
-        Ok(Datum::Nat(3))
-    );
+    assert_eq!(value_of_part("(op + (field (index s i) x) k)", "u64"), Ok(Datum::Nat(5)));
+    assert_eq!(value_of_part("(op - k 2)", "u64"), Err(Stuck::Underflow));
+    assert_eq!(value_of_part("(op + k 255)", "u8"), Err(Stuck::Overflow));
 }

@@ -1,4 +1,4 @@
-//! Executes the recordings of one run in lock-step, round by round. **No stable API.**
+//! Executes the recordings of one run in lock-step, round by round.
 //!
 //! This is the only comparison of recordings with the model. [`Replayer`](super::Replayer) and the
 //! oracle of the simulator both drive it, and evaluate their claims between its steps.

@@ -38,16 +38,6 @@ pub fn replay<P: Specified>(traces: &[Trace], fingerprint: u64) -> Result<Replay
     Ok(Replayer::new(&Native::<P>::without_text()).typed::<P>().run(traces, fingerprint)?.replay)
 }
 
-/// The same for an algorithm whose types are erased. This is not compiled for each, and converts a
-/// whole state in every step.
-pub fn replay_on(
-    machine: &dyn Compiled,
-    traces: &[Trace],
-    fingerprint: u64,
-) -> Result<Replay, ReplayError> {
-    Ok(Replayer::new(machine).run(traces, fingerprint)?.replay)
-}
-
 /// A replay with options:
 /// `Replayer::new(&machine).typed::<P>().with_claims(Budget::unlimited()).run(&traces,
 /// fingerprint)`.

@@ -3,12 +3,14 @@
 use super::*;
 use crate::describe::Source;
 use crate::ir::SpecKind;
-use crate::lockstep::tests::{OneThirdRule, Walk, random};
+use crate::lockstep::tests::{OneThirdRule, Walk};
 use crate::lockstep::{Choice, observe};
 use crate::machine::Native;
 use crate::spec::{IntoSpec, Spec, Specified};
 use crate::value::digest;
 use crate::{Context, HeardOf, Phase, Set, System};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 
 const PRINT: u64 = 0xfeed;
 
@@ -60,8 +62,8 @@ fn record(n: usize, rounds: usize, seed: u64) -> Vec<String> {
 
 /// The same if a process leaves `Back` only with `least` messages. `ready` demands a majority.
 fn record_waiting_for(least: usize, n: usize, rounds: usize, seed: u64) -> Vec<String> {
-    let mut bits = seed;
-    let inputs: Vec<u64> = (0..n).map(|_| random(&mut bits) % 3).collect();
+    let mut random = SplitMix64::seed_from_u64(seed);
+    let inputs: Vec<u64> = (0..n).map(|_| random.next_u64() % 3).collect();
     let ctx = |p| Context::new(p, n, 0, Phase::new(0), Pid::new(0), ());
     let mut system = System::<Walk>::start(
         Pid::all(n).map(|p| Walk::init(inputs[p.index()], &ctx(p))).collect(),
@@ -76,7 +78,7 @@ fn record_waiting_for(least: usize, n: usize, rounds: usize, seed: u64) -> Vec<S
             speak
                 .iter()
                 .copied()
-                .filter(|q| !random(&mut bits).is_multiple_of(4) && !system[*q].halted())
+                .filter(|q| !random.next_u64().is_multiple_of(4) && !system[*q].halted())
                 .collect()
         };
         let mut heard: Vec<Set<Pid>> = (0..n).map(&mut hears).collect();
@@ -89,13 +91,12 @@ fn record_waiting_for(least: usize, n: usize, rounds: usize, seed: u64) -> Vec<S
         }
 
         let acting = alive.filter(|p| !system[*p].halted());
-        let coins: Vec<bool> = (0..n).map(|_| random(&mut bits) & 1 == 1).collect();
+        let coins: Vec<bool> = (0..n).map(|_| random.next_u64() & 1 == 1).collect();
         let requests: Vec<Option<u8>> =
-            (0..n).map(|_| (random(&mut bits) & 1 == 1).then_some(1)).collect();
-        let choice = Choice::new(heard)
+            (0..n).map(|_| (random.next_u64() & 1 == 1).then_some(1)).collect();
+        let choice = Choice { acting: acting.clone(), ..Choice::new(heard) }
             .with_coins(coins.clone())
-            .with_requests(requests.clone())
-            .with_acting(acting.clone());
+            .with_requests(requests.clone());
         for p in speak.filter(|p| !system[*p].halted()).iter() {
             let (coin, request) =
                 (Some(coins[p.index()]), requests[p.index()].map(|c| c.to_string()));

@@ -171,7 +171,7 @@ fn value(datum: &Datum) -> Value {
         Datum::Int(number) => integer(number),
         Datum::Text(text) => json!(**text),
         Datum::Pid(p) => process(*p),
-        Datum::Phase(phase) => integer(phase.to_u64()),
+        Datum::Phase(phase) => integer(heardof_core::phase_to_u64(*phase)),
         Datum::Tuple(values) => tuple(values),
         Datum::Option(content) => option(content.as_deref().map(value)),
         Datum::Struct(_, _, values) if datum.as_roles().is_some() => value(&values[0]),

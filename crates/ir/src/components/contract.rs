@@ -13,6 +13,7 @@ use heardof_model::ir::{Algorithm, Function, Speaks, SpecKind, SpecText};
 /// The functions that [`with_contracts`] has added for one component, as indices of `specs`.
 #[derive(Clone, Debug)]
 pub struct Contract {
+    /// The component.
     pub component: Component,
     /// No process has a state of the component.
     pub unstarted: usize,

@@ -3,7 +3,7 @@
 //! That code has passed the checks of assembly, and has lost the marks that they read. So the
 //! user's text is checked with stubs, for example of `Relay::send`, which are then replaced.
 
-use super::{DescribeError, Described, Texts, assemble_composed, describe, local, names};
+use super::{DescribeError, Described, Texts, assemble, describe, local, names};
 use crate::components::{Component, direct, is_generated, rounds};
 use crate::typed::Typed;
 use heardof_model::Value;
@@ -12,7 +12,7 @@ use heardof_model::ir::{Algorithm, Function, Sort};
 use heardof_model::registration::ComponentVisitor;
 use std::collections::BTreeSet;
 
-/// The algorithms inside another one. **No stable API.**
+/// The algorithms inside another one.
 #[derive(Default)]
 #[non_exhaustive]
 pub struct Contained {
@@ -44,7 +44,7 @@ impl Collector {
         let mut surroundings = BTreeSet::from_iter(inner.flat_map(Algorithm::take_surroundings));
         surroundings.extend(own.lines().map(String::from));
 
-        let mut algorithm = assemble_composed(texts, &self.declarations, &self.contained)?;
+        let mut algorithm = assemble(texts, &self.declarations, &self.contained)?;
         algorithm.add_surroundings(surroundings);
         Ok(algorithm)
     }

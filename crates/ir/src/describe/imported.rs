@@ -6,7 +6,7 @@
 //! search first: `(struct Role|Leader ())`.
 
 use super::{DescribeError, names};
-use heardof_builtins::current::duration_function;
+use heardof_builtins::duration_function;
 use heardof_lean::LeanCollect;
 use heardof_lean::SortedMap;
 use heardof_model::datum::Sort;

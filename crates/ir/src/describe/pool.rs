@@ -2,7 +2,7 @@
 
 use super::names::{self, anywhere, place};
 use super::{DescribeError, Passage};
-use heardof_builtins::current::{Builtin, Derived};
+use heardof_builtins::{Builtin, Derived};
 use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::ir::text::parse_functions;
 use heardof_model::ir::{Expr, ExprNode, Function};

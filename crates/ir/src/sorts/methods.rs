@@ -6,11 +6,10 @@ use super::standard::no_arithmetic;
 use super::typing::Signature;
 use super::{Arg, Callee, Demand, Inference, Inferred, MissingMember, ordering};
 use crate::sorts::ty::Ty;
-use heardof_builtins::current::{
+use heardof_builtins::{
     Bound, Builtin, DURATION, Derived, DerivedOwner, ITERATOR_METHODS_OF_SET, ORDERING, Owner,
-    Parameter, StdFunction, StdOption, StdResult, Type, U64, U128, as_result,
+    Parameter, StdFunction, StdOption, StdResult, Type, U64, U128, as_result, missing,
 };
-use heardof_builtins::missing;
 use heardof_model::datum::interned;
 use heardof_model::ir::Expr;
 

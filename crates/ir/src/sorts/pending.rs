@@ -2,7 +2,7 @@
 //! and `collect`.
 
 use super::{Arg, Inference, Inferred, SortError, Ty};
-use heardof_builtins::current::{Builtin, Derived, DerivedOwner, Owner};
+use heardof_builtins::{Builtin, Derived, DerivedOwner, Owner};
 use heardof_lean::LeanSort;
 use heardof_model::ir::{Expr, Op};
 

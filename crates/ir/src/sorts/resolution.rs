@@ -2,7 +2,7 @@
 
 use super::MissingMember;
 use super::Ty;
-use heardof_builtins::current::{Builtin, Derived, Effects};
+use heardof_builtins::{Builtin, Derived, Effects};
 use heardof_lean::SortedMap;
 use heardof_model::datum::Sort;
 use heardof_model::ir::{Expr, ExprNode, Function, Lambda};

@@ -5,7 +5,7 @@
 
 use super::ty::DURATION;
 use super::{Demand, Inference, Inferred, SortError, Ty};
-use heardof_builtins::current::TIME;
+use heardof_builtins::TIME;
 use heardof_lean::SortedMap;
 use heardof_model::Sort;
 use heardof_model::ir::ascription::Erased;

@@ -194,37 +194,31 @@ impl Ty {
     }
 
     /// A `Vec`, a slice or an array.
-    #[doc(hidden)]
     pub fn sequence(element: Ty) -> Ty {
         Ty::keyed(POSITION, element)
     }
 
     /// The type of the elements, if it is a sequence.
-    #[doc(hidden)]
     pub fn as_sequence(&self) -> Option<&Ty> {
         self.as_keyed(POSITION)
     }
 
     /// An iterator.
-    #[doc(hidden)]
     pub fn iterator(item: Ty) -> Ty {
         Ty::keyed(ITERATOR, item)
     }
 
     /// The type of the items, if it is an iterator.
-    #[doc(hidden)]
     pub fn as_iterator(&self) -> Option<&Ty> {
         self.as_keyed(ITERATOR)
     }
 
     /// The `BTreeSet` or `BTreeMap` with the contents of this `Set` or `Map`.
-    #[doc(hidden)]
     pub fn btree(contents: Ty) -> Ty {
         Ty::keyed(BTREE, contents)
     }
 
     /// The `Set` or `Map` inside, if it is a `BTreeSet` or a `BTreeMap`.
-    #[doc(hidden)]
     pub fn as_btree(&self) -> Option<&Ty> {
         self.as_keyed(BTREE)
     }

@@ -95,7 +95,6 @@ pub fn check(
 }
 
 /// The methods that the function calls on the user's types, and that `written` does not have.
-#[doc(hidden)]
 pub fn missing_methods(
     function: &Function,
     params: Vec<Ty>,

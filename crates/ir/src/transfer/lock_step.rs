@@ -8,7 +8,7 @@ use crate::adversary::with_written_properties;
 use crate::typed::{Spec, Typed};
 use heardof_model::ir::{Sort, SpecKind};
 
-/// A property that need not hold of processes in different rounds. **No stable API.**
+/// A property that need not hold of processes in different rounds.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct LockStepOnly {

@@ -1,11 +1,20 @@
 //! One formula a line, with what becomes of it: over a state with a decision that stays, an
 //! estimate that changes, and a vote for good.
 
-use super::{Transfer, passes_on, transfers};
+use super::Transfer;
 use crate::sample;
+use crate::typed::Typed;
 use heardof_model::datum::Sort;
 use heardof_model::ir::text::{parse_expr, parse_functions};
 use heardof_model::ir::{Algorithm, Boundary, Field, Function, Speaks, SpecKind, SpecText};
+
+fn typed(algorithm: &Algorithm) -> Typed {
+    Typed::new(algorithm).expect("a well-typed algorithm")
+}
+
+fn passes_on(algorithm: &Algorithm) -> bool {
+    typed(algorithm).forwards_outputs()
+}
 
 fn spec(kind: SpecKind, speaks: Speaks, text: &str) -> SpecText {
     let params =
@@ -49,7 +58,7 @@ fn check(a: &Algorithm, kind: &SpecKind, speaks: Speaks, table: &str) {
         let (text, expected) = line.split_once(" ⟼ ").expect("a line of the table has two sides");
         let mut a = a.clone();
         a.specs.push(spec(kind.clone(), speaks, text));
-        let found = transfers(&a).pop().expect("the last claim").1;
+        let found = typed(&a).transfers().pop().expect("the last claim").1;
         let found = match found {
             Transfer::Local => "local".to_string(),
             Transfer::Outputs { once } => {
@@ -251,7 +260,7 @@ fn equal_outputs_may_be_handed_on() {
     ] {
         let mut a = handing_on(&[&says]);
         a.specs.push(spec(SpecKind::Property, Speaks::State, relies));
-        let found = transfers(&a).pop().expect("the last claim").1;
+        let found = typed(&a).transfers().pop().expect("the last claim").1;
         assert_eq!(found.holds(), equal, "{says}: {found}");
     }
 }
@@ -360,7 +369,7 @@ fn what_cannot_be_analysed_does_not_transfer() {
     check(&algorithm(), &SpecKind::Property, Speaks::State, &table);
     let mut a = algorithm();
     a.specs.push(spec(SpecKind::Property, Speaks::State, "(method unknown s)"));
-    assert!(transfers(&a).iter().all(|(_, transfer)| !transfer.holds()) && !passes_on(&a));
+    assert!(Typed::new(&a).is_err(), "an ill-typed claim is never classified");
 }
 
 #[test]

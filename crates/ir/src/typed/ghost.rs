@@ -108,9 +108,6 @@ pub fn leaks(typed: &Typed) -> Vec<Leak> {
     found
 }
 
-#[deprecated(note = "use `growth::inert_ghosts`")]
-pub use crate::growth::inert_ghosts as inert_fields;
-
 /// The ghost fields on which no message, no panic and no other kind of field depends. `unbounded`
 /// gives the numbers whose sums may overflow.
 pub(crate) fn inert_among(

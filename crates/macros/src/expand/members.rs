@@ -6,7 +6,7 @@
 //! `NoMembers`. Hidden functions are declared for the type argument `Universal`, so that a path to
 //! them needs no arguments.
 
-use super::{names, source};
+use super::{Undocumented, names, source};
 use heardof_syntax::Errors;
 use heardof_syntax::items::{Helper, Members, Shape, derived_default, is_sequential};
 use heardof_syntax::lower::hidden_member;
@@ -33,7 +33,7 @@ pub fn expand(Members { item, owner, helpers, .. }: &Members, errors: &Errors) -
             names::checks(Owner::Function(item), [function], errors),
         );
         let source = source([function], errors);
-        quote!(#[doc(hidden)] pub fn #twin() -> #private::Source { #checks #source })
+        quote!(#Undocumented pub fn #twin() -> #private::Source { #checks #source })
     });
     let names = helpers
         .iter()
@@ -58,7 +58,7 @@ pub fn expand(Members { item, owner, helpers, .. }: &Members, errors: &Errors) -
     let answer = Ident::new(answer, item.self_ty.span());
     let answer = (!names.is_empty()).then(|| {
         let body = quote!(#(#lattice)* #private::std::option::Option::Some(|__declarations| { #(#offers)* }));
-        quote_spanned!(item.self_ty.span()=> #[doc(hidden)] pub fn #answer<__T>(_: __T) -> ::heardof::__private::Offer { #body })
+        quote_spanned!(item.self_ty.span()=> #Undocumented pub fn #answer<__T>(_: __T) -> ::heardof::__private::Offer { #body })
     });
     quote! {
         #item

@@ -51,13 +51,13 @@ pub fn checks<'a>(
 /// accepts more, so they are arguments of `helpers!`, which the comparison with rustc drops.
 fn imported(mentions: &Mentions) -> Option<TokenStream> {
     let result = quote!(::heardof::__private::std::result::Result::<(), ()>);
-    let results = mentions.internal.results.iter().map(|name| {
+    let results = mentions.results.iter().map(|name| {
         let other = if name.unraw() == "Ok" { quote!(Err) } else { quote!(Ok) };
         quote!(match #result::Ok(()) { #name(()) | #result::#other(()) => () })
     });
 
     // rustc finds a name ambiguous if the enum has it too.
-    let globs = mentions.internal.globs.iter().map(|Glob { of, other_names, .. }| {
+    let globs = mentions.globs.iter().map(|Glob { of, other_names, .. }| {
         quote!({
             mod __names { #(pub fn #other_names() {})* }
             use __names::*;
@@ -67,7 +67,7 @@ fn imported(mentions: &Mentions) -> Option<TokenStream> {
     });
 
     // Without a variant of its name in scope, a pattern would be a variable.
-    let patterns = mentions.internal.globbed.iter().filter(|globbed| globbed.is_bare_pattern);
+    let patterns = mentions.globbed.iter().filter(|globbed| globbed.is_bare_pattern);
     let patterns = patterns.map(|Globbed { enums, name, .. }| {
         enums.iter().fold(quote!({ use #name as _; }), |inner, of| quote!({ use #of::*; #inner }))
     });

@@ -3,7 +3,7 @@
 //! algorithm gives by `#[pure] impl Consensus for ..`.
 
 use super::spec::register;
-use super::{names, problem_marker, with_item, with_supertraits};
+use super::{Undocumented, names, problem_marker, with_item, with_supertraits};
 use heardof_syntax::items;
 use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
@@ -30,7 +30,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             })
             .collect();
         item.items.push(parse_quote! {
-            #[doc(hidden)]
+            #Undocumented
             fn __heardof_specs() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Spec<Self>>
             where
                 Self: ::heardof::__private::std::marker::Sized,
@@ -47,7 +47,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             #item
             #checks
             #[doc = #about]
-            #[doc(hidden)]
+            #Undocumented
             #visibility struct #marker;
         })
     })
@@ -75,7 +75,7 @@ fn inherited(problem: &ItemTrait) -> TraitItem {
         }
     });
     parse_quote! {
-        #[doc(hidden)]
+        #Undocumented
         #[allow(non_snake_case)]
         fn #own() -> #of_self where Self: #sized {
             ::heardof::__private::concatenated([<Self as #ident>::__heardof_specs(), #(#lists),*])

@@ -1,7 +1,7 @@
 //! `#[pure]`: on a function, a constant or the `impl` of a type, helpers that every body may call;
 //! on `impl Problem for P`, the methods that the problem asks for.
 
-use super::{members, module, names, problem_marker, source, with_item};
+use super::{Undocumented, members, module, names, problem_marker, source, with_item};
 use heardof_syntax::Errors;
 use heardof_syntax::items::{self, Helper, Members, Methods, Pure};
 use heardof_syntax::lower::hidden_name;
@@ -55,7 +55,7 @@ fn twin(Helper { item, function }: &Helper, errors: &Errors) -> TokenStream {
     let doc = format!("The text of `{name}`.");
     quote! {
         #[doc = #doc]
-        #[doc(hidden)]
+        #Undocumented
         #[allow(non_snake_case)]
         #[inline]
         pub fn #hidden() -> ::heardof::__private::Source { #checks #source }
@@ -66,7 +66,7 @@ fn twin(Helper { item, function }: &Helper, errors: &Errors) -> TokenStream {
 /// reason by the method.
 fn of_comparison(name: &Ident) -> TokenStream {
     let (hidden, text) = (hidden_name(name), format!("(native {name} (a b) \"\")"));
-    quote!(#[doc(hidden)] pub fn #hidden() -> ::heardof::__private::Source { ::heardof::__private::text(#text) })
+    quote!(#Undocumented pub fn #hidden() -> ::heardof::__private::Source { ::heardof::__private::text(#text) })
 }
 
 fn of_methods(Methods { item, problem, functions }: &Methods, errors: &Errors) -> TokenStream {

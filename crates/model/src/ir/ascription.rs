@@ -32,6 +32,7 @@ use super::{Algorithm, Expr, ExprNode, Pos};
 pub struct Ascription<'a> {
     /// The variable that has the type; `None` for the argument of the call.
     pub variable: Option<&'a str>,
+    /// The type, as Rust spells it.
     pub written: &'a str,
 }
 
@@ -43,6 +44,7 @@ impl<'a> Ascription<'a> {
         Some((Self::named(name)?, inner))
     }
 
+    /// The ascription that a call with this name stands for.
     pub fn named(call: &'a str) -> Option<Self> {
         match call.split_once(" in ") {
             Some((variable, written)) => Some(Ascription { variable: Some(variable), written }),
@@ -50,6 +52,7 @@ impl<'a> Ascription<'a> {
         }
     }
 
+    /// The call that states this ascription around `inner`.
     pub fn around(self, inner: Expr) -> ExprNode {
         let variable = self.variable.map(|name| format!("{name} ")).unwrap_or_default();
         ExprNode::Call(format!("{variable}in {}", self.written), vec![inner])
@@ -81,10 +84,12 @@ impl<'a> Erased<'a> {
         ))
     }
 
+    /// Whether it is the `;` of a statement, which drops the value.
     pub fn drops_value(self) -> bool {
         self.operation == ";"
     }
 
+    /// Whether it is `*`.
     pub fn is_dereference(self) -> bool {
         self.operation == "*"
     }
@@ -145,7 +150,6 @@ pub fn remove_erased_operations(algorithm: &mut Algorithm, have_values: &[bool])
 
 impl Expr {
     /// The expression inside the written types around it, if any.
-    #[doc(hidden)]
     pub fn unascribed(&self) -> &Expr {
         Ascription::of(&self.node).map_or(self, |(_, inner)| inner.unascribed())
     }

@@ -16,7 +16,9 @@ pub fn canonical(value: &dyn Encode) -> String {
     out
 }
 
+/// A part of the IR that has a frozen encoding.
 pub trait Encode {
+    /// Appends the encoding to `out`.
     fn encode(&self, out: &mut String);
 }
 

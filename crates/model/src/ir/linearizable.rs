@@ -52,7 +52,6 @@ impl SpecText {
 impl Algorithm {
     /// The index of the property `linearizable`, if the algorithm claims the problem of the library.
     /// A user's problem of that name has other methods.
-    #[doc(hidden)]
     pub fn linearizable(&self) -> Option<usize> {
         let index = self.specs.iter().position(|spec| {
             spec.is_of(OBJECT) && spec.name == "linearizable" && spec.speaks == Speaks::Step
@@ -61,13 +60,11 @@ impl Algorithm {
     }
 
     /// The properties that together imply `linearizable`, if the algorithm claims them.
-    #[doc(hidden)]
     pub fn linearization_order(&self) -> Option<&'static [&'static str]> {
         self.order().map(|order| order.properties)
     }
 
     /// Whether these are the properties of `AtomicObject`.
-    #[doc(hidden)]
     pub fn claims_atomic_object(&self) -> bool {
         self.order().is_some_and(|order| order.problem == ATOMIC_OBJECT.problem)
     }
@@ -81,7 +78,6 @@ impl Algorithm {
     }
 
     /// Whether `spec` is a function of one of these problems of the library.
-    #[doc(hidden)]
     pub fn is_of_object(&self, spec: &SpecText) -> bool {
         spec.is_of(OBJECT) && self.linearizable().is_some()
             || self.order().is_some_and(|order| spec.is_of(order.problem))

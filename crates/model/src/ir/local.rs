@@ -18,25 +18,21 @@ pub const REFUSES: &str = "$calls::refuses";
 
 impl Algorithm {
     /// The text of the entry [`ADVERSARY`], if it declares late messages or restarts.
-    #[doc(hidden)]
     pub fn adversary(&self) -> Option<&str> {
         self.generics.iter().find(|(name, ..)| name == ADVERSARY).map(|(_, text, _)| text.as_str())
     }
 
     /// The type parameters among `generics`.
-    #[doc(hidden)]
     pub fn type_parameters(&self) -> impl Iterator<Item = &(String, String, Sort)> {
         self.generics.iter().filter(|(name, ..)| !name.starts_with('$'))
     }
 
     /// The local types.
-    #[doc(hidden)]
     pub fn local_types(&self) -> impl Iterator<Item = &Sort> {
         self.generics.iter().filter(|(name, ..)| name == LOCAL).map(|(.., sort)| sort)
     }
 
     /// The sorts that contain every struct and enum of the algorithm.
-    #[doc(hidden)]
     pub fn declared_sorts(&self) -> Vec<&Sort> {
         let mut sorts = vec![&self.state, &self.parameters, &self.input, &self.request];
         sorts.extend(self.rounds.iter().map(|round| &round.message));

@@ -13,12 +13,16 @@ use super::{Expr, ExprNode, Function, Lambda};
 /// The parts of a loop.
 #[derive(Clone, Copy)]
 pub struct LoopSyntax<'a> {
+    /// What the loop iterates over.
     pub source: &'a Expr,
+    /// The body, as a closure of the item.
     pub body: &'a Lambda,
+    /// The condition that ends the loop early.
     pub until: Option<&'a Expr>,
 }
 
 impl<'a> LoopSyntax<'a> {
+    /// The loop that `node` is.
     pub fn of(node: &'a ExprNode) -> Option<Self> {
         match operands(node, "$for")? {
             [source, Expr { node: ExprNode::Lambda(body), .. }, until @ ..] if until.len() < 2 => {

@@ -18,20 +18,17 @@ impl SpecText {
     }
 
     /// Whether it is marked `#[restart_limit]`: a restart leads only to states that satisfy it.
-    #[doc(hidden)]
     pub fn is_restart_limit(&self) -> bool {
         self.kind == SpecKind::Helper && self.function.name.starts_with(LIMIT)
     }
 
     /// Whether other functions can call it.
-    #[doc(hidden)]
     pub fn is_callable(&self) -> bool {
         self.kind == SpecKind::Helper && !self.is_sometimes() && !self.is_restart_limit()
     }
 
     /// The IR of a marked function. Of the marks, only these two are registered with the kind
     /// [`SpecKind::Helper`].
-    #[doc(hidden)]
     pub fn marked(mut self) -> SpecText {
         if let Some(name) = self.name.strip_prefix(LIMIT) {
             self.function.name = format!("{LIMIT}{name}");
@@ -50,7 +47,6 @@ impl Algorithm {
     }
 
     /// The same for `#[restart_limit]`.
-    #[doc(hidden)]
     pub fn restart_limits(&self) -> impl Iterator<Item = (usize, &SpecText)> {
         self.specs.iter().enumerate().filter(|(_, spec)| spec.is_restart_limit())
     }

@@ -11,14 +11,12 @@ const SURROUNDINGS: &str = "$surroundings";
 
 impl Algorithm {
     /// The declarations that may decide what its names mean.
-    #[doc(hidden)]
     pub fn surroundings(&self) -> impl Iterator<Item = &str> {
         let entries = self.generics.iter().filter(|(name, ..)| name == SURROUNDINGS);
         entries.flat_map(|(_, text, _)| text.lines())
     }
 
     /// Removes and returns them.
-    #[doc(hidden)]
     pub fn take_surroundings(&mut self) -> BTreeSet<String> {
         let taken = self.surroundings().map(String::from).collect();
         self.generics.retain(|(name, ..)| name != SURROUNDINGS);
@@ -26,7 +24,6 @@ impl Algorithm {
     }
 
     /// Adds to them.
-    #[doc(hidden)]
     pub fn add_surroundings(&mut self, declarations: BTreeSet<String>) {
         if !declarations.is_empty() {
             let text = Vec::from_iter(declarations).join("\n");

@@ -2,7 +2,6 @@
 //! parses one text.
 
 /// The items of `heardof::roles`.
-#[doc(hidden)]
 #[macro_export]
 #[allow(clippy::crate_in_macro_def, reason = "only `heardof` expands it")]
 macro_rules! roles_library {

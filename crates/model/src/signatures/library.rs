@@ -2,7 +2,6 @@
 //! files parses one text.
 
 /// The items of `heardof::signatures`.
-#[doc(hidden)]
 #[macro_export]
 #[allow(clippy::crate_in_macro_def, reason = "only `heardof` expands it")]
 macro_rules! signatures_library {

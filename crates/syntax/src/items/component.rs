@@ -1,5 +1,5 @@
 //! `#[round] impl Component<P> for C`, the same of `Copies`, and direct calls of another
-//! algorithm, such as `Relay::send(&p.below, ctx)`. **No stable API.**
+//! algorithm, such as `Relay::send(&p.below, ctx)`.
 
 use crate::errors::Errors;
 use crate::lower::builtins::CALLABLE;
@@ -16,8 +16,11 @@ pub(super) const FUNCTIONS: [&str; 6] =
 /// The trait below `#[round]`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Form {
+    /// One round.
     Round,
+    /// The rounds of another algorithm.
     Component,
+    /// The rounds of several instances of another algorithm.
     Copies,
 }
 
@@ -29,6 +32,7 @@ impl Form {
         [Form::Component, Form::Copies].into_iter().find(is_named).unwrap_or(Form::Round)
     }
 
+    /// The name of the trait.
     pub fn name(self) -> &'static str {
         match self {
             Form::Round => "Round",
@@ -54,7 +58,9 @@ impl Form {
 pub struct DirectCall {
     /// The state or the round in front of the function.
     pub owner: Path,
+    /// The name of the function.
     pub function: String,
+    /// The number of its arguments.
     pub arguments: usize,
     /// The field, if the call stands in `Self { field: call }`.
     pub field: Option<Member>,

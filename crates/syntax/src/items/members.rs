@@ -140,7 +140,6 @@ impl Members {
 
 /// Whether a path is written like the trait of objects, `Sequential<Op, Answer>`. A problem of that
 /// name has no type arguments.
-#[doc(hidden)]
 pub fn is_sequential(path: &Path) -> bool {
     path.segments.last().is_some_and(|last| {
         last.ident == "Sequential"

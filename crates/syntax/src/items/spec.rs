@@ -58,7 +58,6 @@ pub struct Marked {
 
 impl Marked {
     /// The name under which it is registered. That of a `#[restart_limit]` has a prefix.
-    #[doc(hidden)]
     pub fn registered_name(&self) -> String {
         let prefix = if self.mark.is_restart_limit() { "restart_limit:" } else { "" };
         format!("{prefix}{}", self.sig.ident.unraw())
@@ -261,7 +260,6 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
 }
 
 /// The method of a problem of the library that has a default, which the tools know.
-#[doc(hidden)]
 pub fn provided_method(problem: &Ident) -> Option<&'static str> {
     let provided = [("Linearizable", "is_refusal"), ("AtomicObject", "read_position")];
     provided.into_iter().find(|(name, _)| problem == name).map(|(_, method)| method)

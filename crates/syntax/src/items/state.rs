@@ -128,7 +128,6 @@ fn fields(input: &DeriveInput, errors: &mut Errors) -> Vec<StateField> {
 }
 
 /// The fields that the tools fill, each with its mark: `restarts`, or `sent` and a round.
-#[doc(hidden)]
 pub fn filled_fields(input: &DeriveInput) -> Vec<(String, String)> {
     let Data::Struct(data) = &input.data else { return vec![] };
 

@@ -6,7 +6,7 @@
 
 mod shapes;
 
-use heardof_builtins::current::{Builtin, Derived, Owner, Parameter, Type};
+use heardof_builtins::{Builtin, Derived, Owner, Parameter, Type};
 
 /// One way to call something: a letter for each argument, `e` an expression, `0`, `1` or `2` a
 /// closure with so many parameters.

@@ -10,7 +10,7 @@ use super::builtins::MUTATING;
 use super::dropped::ANCHOR;
 use super::order::{INLINED, Path, contains, mark_targets, reads};
 use super::tree::Tree;
-use heardof_builtins::current::{Builtin, Derived, Type};
+use heardof_builtins::{Builtin, Derived, Type};
 use std::collections::BTreeMap;
 
 /// Marks what replaces a captured value while its closure can still run. No part of `state` can be

@@ -12,7 +12,7 @@ use super::place::called;
 use super::types::{ascribed, erased};
 use crate::sexp::{list, plain};
 use crate::visit::{self, Visit};
-use heardof_builtins::current::{Derived, DerivedOwner};
+use heardof_builtins::{Derived, DerivedOwner};
 use proc_macro2::Span;
 use syn::{Block, Expr, ExprClosure, Path, ReturnType, Signature, Stmt};
 

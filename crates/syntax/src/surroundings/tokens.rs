@@ -34,8 +34,7 @@ pub(super) enum Token {
 
 /// The tokens of a file, without documentation and inner attributes.
 pub(super) fn of_text(text: &str) -> Vec<Token> {
-    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
-    text.parse().map(of_stream).unwrap_or_default()
+    text.replace("\r\n", "\n").parse().map(of_stream).unwrap_or_default()
 }
 
 fn of_stream(stream: TokenStream) -> Vec<Token> {

@@ -31,7 +31,8 @@ impl Round<Y> for R {
 impl Y {}
 
 fn describe() {
-    let _ = heardof::core::describe::<Y>();
+    fn tool<P: heardof::core::describe::Described>() {}
+    tool::<Y>();
 }
 
 fn main() {}

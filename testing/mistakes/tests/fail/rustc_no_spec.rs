@@ -29,7 +29,8 @@ impl Round<Y> for R {
 }
 
 fn describe() {
-    let _ = heardof::core::describe::<Y>();
+    fn tool<P: heardof::core::describe::Described>() {}
+    tool::<Y>();
 }
 
 fn main() {}

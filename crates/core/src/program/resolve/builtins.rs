@@ -20,7 +20,7 @@ use crate::typed::{
     Builtin, ContextOp, Expr, FunctionOp, HeardOfOp, IntegerOp, MailboxOp, MapOp, OptionOp,
     PhaseOp, PidOp, SetOp, SystemOp, ValueOp,
 };
-use crate::{Mailbox, Map, Phase};
+use crate::{Mailbox, Map, phase_from_u64};
 use heardof_lean::SortedMap;
 use std::cmp::Reverse;
 
@@ -119,7 +119,7 @@ impl<'a> Resolver<'a> {
                 Term::method(Method::MapOn(self.code(&args[0]), self.lambda(&args[1])?))
             }
             FunctionOp::PhaseNew => {
-                self.unary(args, |number| Ok(AnyValue::phase(Phase::from_u64(nat(number)?))))
+                self.unary(args, |number| Ok(AnyValue::phase(phase_from_u64(nat(number)?))))
             }
         })
     }

@@ -57,7 +57,7 @@ impl<'a> Frame<'a> {
                 is_quorum(
                     narrow(count),
                     ctx.n(),
-                    self.program.faults_of(&ctx.parameters().0)?.byzantine(),
+                    crate::process::max_byzantine(self.program.faults_of(&ctx.parameters().0)?),
                 )
             }
             Test::Coin => self.ctx()?.coin(),
@@ -115,7 +115,7 @@ impl<'a> Frame<'a> {
                 a.abs_diff(b)
             }
             Count::OfPhase(of) => self.look(of, |value| match value.bare {
-                Bare::Phase(p) => Ok(p.to_u64()),
+                Bare::Phase(p) => Ok(crate::phase_to_u64(p)),
                 _ => wrong("not a phase"),
             })?,
             Count::OfPid(of) => self.pid(of)?.index() as u64,

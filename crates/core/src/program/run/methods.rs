@@ -1,6 +1,7 @@
 //! What a text computes of contexts, systems, options, sets and maps.
 
 use super::{AnyValue, Bare, Frame, Step, elements, pid};
+use crate::context::{choose_index, report_choice};
 use crate::process::provided;
 use crate::program::code::{Code, Domain, Each, Method};
 use crate::program::parts::{fields, integer, narrow, number, phase, ring_size, union};
@@ -23,9 +24,9 @@ impl<'a> Frame<'a> {
                 let set = self.eval(set)?;
                 let candidates = elements(&set)?;
                 let ctx = self.ctx()?;
-                let chosen = candidates.get(ctx.choose_index(candidates.len()));
+                let chosen = candidates.get(choose_index(ctx, candidates.len()));
                 if let Some(chosen) = chosen.filter(|_| candidates.len() > 1) {
-                    ctx.report_choice(&|| format.datum(chosen));
+                    report_choice(ctx, &|| format.datum(chosen));
                 }
                 AnyValue::option(chosen.cloned())
             }

@@ -1,7 +1,7 @@
 //! The public lists of names and shapes, computed from the table at compile time.
 
 use super::Shape;
-use heardof_builtins::current::{Builtin, Derived, Effects, Parameter, Signature};
+use heardof_builtins::{Builtin, Derived, Effects, Parameter, Signature};
 
 const OPERATIONS: usize = Builtin::ALL.len() + Derived::ALL.len();
 const MAX_PARAMETERS: usize = 8;
