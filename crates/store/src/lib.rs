@@ -1,13 +1,12 @@
 //! A replicated key-value store for Redis clients: a state machine ([`Store`]) and a protocol
-//! ([`Resp`]) on [`heardof_log`].
+//! ([`Resp`]) on [`heardof_log`]. This crate is internal, and has no stable API.
 
 mod encoding;
 mod program;
-pub mod resp;
-pub mod store;
+mod resp;
+mod store;
 
+pub use encoding::put_request;
 pub use program::main;
-#[doc(hidden)]
-pub use program::main_with_version;
 pub use resp::Resp;
 pub use store::Store;

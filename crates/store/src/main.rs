@@ -6,5 +6,5 @@
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> std::process::ExitCode {
-    heardof_store::main_with_version(heardof_bundle::version!("crates/store"))
+    heardof_store::main(heardof_bundle::version!("crates/store"))
 }

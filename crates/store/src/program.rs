@@ -23,14 +23,8 @@ use std::process::ExitCode;
 /// The exit code of every failure.
 const FAILURE: u8 = 2;
 
-/// Does what the command line asks for.
-pub fn main() -> ExitCode {
-    main_with_version(env!("CARGO_PKG_VERSION"))
-}
-
-/// As [`main`], with the result of `heardof_bundle::version!`. Internal: no stable API.
-#[doc(hidden)]
-pub fn main_with_version(version: &'static str) -> ExitCode {
+/// Does what the command line asks for. `version` is the result of `heardof_bundle::version!`.
+pub fn main(version: &'static str) -> ExitCode {
     let arguments = Vec::from_iter(std::env::args_os().skip(1));
     let options = match Options::read(&arguments, version) {
         Ok(options) => options,

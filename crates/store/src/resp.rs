@@ -16,12 +16,11 @@ mod figures;
 mod gather;
 mod speaker;
 
-pub use crate::encoding::*;
-pub use speaker::Speaker;
-
+use crate::encoding::*;
 use gather::Gathered;
 use heardof_log::batch::MAX_COMMAND;
 use heardof_log::server::{Protocol, ReplicaHandle, Wait, Wake, is_equal};
+use speaker::Speaker;
 
 /// How many requests of a connection are taken at once: their answers may be long.
 pub const MOST_AT_ONCE: usize = 1024;

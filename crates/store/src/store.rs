@@ -68,7 +68,9 @@ pub struct Store {
     locks: Locks,
     watched: Watched,
     parts: Parts,
-    version: Version,
+    /// The log has had a [marked](NEW) command. Snapshots record that, because a replica of 0.1.7
+    /// otherwise restricts its clients to the commands of 0.1.0.
+    is_marked: bool,
     /// What the clock of the log shows.
     now: u64,
     /// How far that is ahead of the wall clocks. Clients give and get absolute times by those.
@@ -80,20 +82,6 @@ pub struct Store {
 
 // No score of a sorted set is NaN.
 impl Eq for Store {}
-
-/// By which commands the log goes: 0 if there were none, 1 if it has only those of release 0.1.0.
-/// Nothing in a snapshot tells these two from each other.
-#[derive(Clone, Copy, Debug, Default)]
-struct Version(u32);
-
-/// The version of the commands that are [marked](NEW).
-const MARKED: Version = Version(2);
-
-impl PartialEq for Version {
-    fn eq(&self, other: &Version) -> bool {
-        (self.0 == MARKED.0) == (other.0 == MARKED.0)
-    }
-}
 
 /// Keys at which something to take has appeared. All are equal: they say nothing of the state.
 #[derive(Clone, Debug, Default)]
@@ -199,7 +187,7 @@ impl Store {
             locks: self.locks.clone(),
             watched: self.watched.clone(),
             parts: self.parts.clone(),
-            version: self.version,
+            is_marked: self.is_marked,
             ..Store::default()
         }
     }
@@ -328,7 +316,7 @@ impl Store {
     fn dispatch(&mut self, mut command: &[u8], out: &mut Reply<'_>) {
         loop {
             match command.split_first() {
-                Some((&NEW, rest)) => (out.new, self.version, command) = (true, MARKED, rest),
+                Some((&NEW, rest)) => (out.new, self.is_marked, command) = (true, true, rest),
                 Some((&THREE, rest)) => (out.three, command) = (true, rest),
                 Some((&AGAIN, rest)) => (out.again, command) = (true, rest),
                 Some((&SEED, rest)) => {
@@ -389,12 +377,6 @@ impl StateMachine for Store {
     }
 
     fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
-        if self.version.0 == 0
-            && matches!(command.first(), Some(&(b'*' | TOGETHER | THREE)))
-            && !self.is_read(command)
-        {
-            self.version = Version(1);
-        }
         let Some((&PART, part)) = command.split_first() else {
             return self.execute(command, answer, MAX_REPLY_BYTES);
         };
@@ -426,10 +408,6 @@ impl StateMachine for Store {
 
     fn clock_offset(&mut self, offset: i64) {
         self.clock_offset = offset;
-    }
-
-    fn version(&self) -> u32 {
-        self.version.0
     }
 
     fn appeared(&mut self, listens: bool) -> Vec<Bytes> {

@@ -112,9 +112,9 @@ impl Visitor<'_> for TimeVisitor {
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<String, E> {
-        heardof_net::cluster::duration(text)
+        humantime::parse_duration(text)
             .map(|_| text.into())
-            .ok_or_else(|| E::invalid_type(Unexpected::Str(text), &self))
+            .map_err(|_| E::invalid_type(Unexpected::Str(text), &self))
     }
 }
 
@@ -165,16 +165,13 @@ mod tests {
     }
 
     #[test]
-    fn a_file_in_utf_16_is_refused_with_the_cause() {
+    fn utf_16_is_read_and_other_encodings_are_refused() {
         for encode in [u16::to_le_bytes, u16::to_be_bytes] {
             let bytes: Vec<u8> =
                 format!("\u{feff}{CLEAN}").encode_utf16().flat_map(encode).collect();
-            let message =
-                with_file("utf-16", &bytes, read).expect_err("it is not UTF-8").to_string();
-            assert!(
-                message.ends_with("the file is encoded as UTF-16; save it as UTF-8"),
-                "{message}"
-            );
+            assert_eq!(with_file("utf-16", &bytes, read_text).expect("it has a mark"), CLEAN);
         }
+        let error = with_file("latin-1", b"s\xe9same", read_text).expect_err("it is not UTF-8");
+        assert!(error.to_string().ends_with("save it as UTF-8"), "{error}");
     }
 }

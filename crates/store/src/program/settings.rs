@@ -196,7 +196,7 @@ fn duration(
     (unit, from_number): DefaultUnit,
 ) -> Result<Option<Duration>, Error> {
     let Some(text) = value else { return Ok(None) };
-    let time = text.parse().map(from_number).ok().or_else(|| heardof_net::cluster::duration(text));
+    let time = text.parse().map(from_number).ok().or_else(|| humantime::parse_duration(text).ok());
     time.map(Some).ok_or_else(|| Error::Value {
         option,
         value: text.clone(),

@@ -3,20 +3,16 @@
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-/// Reads a UTF-8 file, without the byte-order mark that some editors on Windows put before the
-/// text.
+/// Reads UTF-8, or UTF-16 with a byte-order mark, as Windows PowerShell writes it.
 ///
 /// # Errors
-/// If the file cannot be read or has another encoding.
+/// If the file cannot be read or has another encoding, in which a password would be misread.
 pub fn read_text(path: &Path) -> io::Result<String> {
     let bytes = std::fs::read(path)?;
-    let invalid = |problem: &str| {
-        io::Error::new(ErrorKind::InvalidData, format!("{problem}; save it as UTF-8"))
-    };
-    // Windows PowerShell writes UTF-16 when output is redirected to a file.
-    if let [0xff, 0xfe, ..] | [0xfe, 0xff, ..] = bytes[..] {
-        return Err(invalid("the file is encoded as UTF-16"));
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(&bytes);
+    if is_malformed {
+        let problem = "the file is not valid UTF-8; save it as UTF-8";
+        return Err(io::Error::new(ErrorKind::InvalidData, problem));
     }
-    let text = std::str::from_utf8(&bytes).map_err(|_| invalid("the file is not valid UTF-8"))?;
-    Ok(text.strip_prefix('\u{feff}').unwrap_or(text).into())
+    Ok(text.into_owned())
 }

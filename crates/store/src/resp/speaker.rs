@@ -3,19 +3,14 @@
 
 use super::figures::{VERSION, client_info, info};
 use super::{
-    AGAIN, MAX_REQUEST, NEW, PART, Resp, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT,
-    WATCH, WATCH_KEYS, WRONG_PASSWORD, put_bulk, put_request,
+    AGAIN, MAX_REQUEST, NEW, PART, Resp, SAYS, SEED, THREE, TOGETHER, UNTOUCHED, WAIT, WATCH_KEYS,
+    WRONG_PASSWORD, put_bulk, put_request,
 };
 use crate::store::commands::{Command, CommandKind, Group, find, refusal};
 use crate::store::parts::{HEAD, part};
 use heardof_log::batch::MAX_COMMAND;
 use heardof_log::server::{ReplicaHandle, Wait, Wake};
 use std::time::Duration;
-
-/// What [`ReplicaHandle::version`] says while replicas may take part that do not know the
-/// [marked](NEW) commands.
-const EARLIER: u32 = 1;
-const TAKE_PART: &str = "replicas of an earlier version may take part";
 
 /// What a connection has said so far.
 #[derive(Clone, Debug, Default)]
@@ -32,10 +27,10 @@ pub struct Speaker {
     answered: u64,
     /// How many commands are not answered.
     open: usize,
-    /// What comes next has to wait until all are, or until the replica knows by which commands the
-    /// log goes.
+    /// What comes next has to wait until all are.
     holds: bool,
-    unknown: bool,
+    /// It has sent a [marked](NEW) command.
+    has_marked: bool,
     name: Vec<u8>,
     /// A long request that has not come completely.
     pub(super) gathered: Option<super::Gathered>,
@@ -51,8 +46,6 @@ struct Watched {
     question: u64,
     digest: Option<[u8; 8]>,
     keys: Vec<u8>,
-    /// How a transaction says what they depend on.
-    mark: u8,
 }
 
 /// What a transaction is made of so far.
@@ -111,12 +104,6 @@ impl Speaker {
     /// Has a command executed, in parts if it is too long for one.
     #[inline]
     fn submit(&mut self, command: &[u8], replica: &mut dyn ReplicaHandle) {
-        if command.len() > MAX_COMMAND && replica.version() == Some(EARLIER) {
-            return self.says(
-                replica,
-                &format!("-ERR a request may have {MAX_COMMAND} bytes as long as {TAKE_PART}"),
-            );
-        }
         if command.len() > MAX_COMMAND {
             self.parts =
                 Some(Parts { number: replica.random(), command: command.to_vec(), from: 0 });
@@ -170,13 +157,8 @@ impl Speaker {
             replica.say(b"+OK\r\n");
             return None;
         }
-        self.unknown = replica.version().is_none()
-            && find(word).is_some_and(|command| {
-                command.kind != CommandKind::Reads || matches!(command.name, "WATCH" | "EXEC")
-            });
-        self.holds = self.unknown
-            || is("QUIT")
-            || is("EXEC") && self.watched.iter().any(|watched| watched.digest.is_none());
+        self.holds =
+            is("QUIT") || is("EXEC") && self.watched.iter().any(|watched| watched.digest.is_none());
         Some(self.holds)
     }
 
@@ -201,7 +183,7 @@ impl Speaker {
         // What is asked most often is not looked for.
         let is = |name: &str| word.eq_ignore_ascii_case(name.as_bytes());
         let is_plain = self.together.is_none() && !self.three && request.first() == Some(&b'*');
-        if is_plain && (is("GET") || (is("SET") || is("INCR")) && replica.version() != Some(0)) {
+        if is_plain && (is("GET") || (is("SET") || is("INCR")) && self.has_marked) {
             return self.submit(request, replica);
         }
         let Some(command) = find(word).filter(|command| command.takes(words.len())) else {
@@ -217,20 +199,10 @@ impl Speaker {
             return self.execute_or_queue(command, &words, b"", replica);
         }
 
-        let is_unknown = matches!(command.kind, CommandKind::New | CommandKind::Waits)
-            && replica.version() == Some(EARLIER);
-        match &mut self.together {
-            together if is_unknown => {
-                together.iter_mut().for_each(|together| together.spoilt = true);
-                self.says(
-                    replica,
-                    &format!("-ERR {} is not known as long as {TAKE_PART}", command.name),
-                );
-            }
-            _ if command.group == Group::Connection => {
-                self.of_connection(command.name, words, replica)
-            }
-            _ => self.execute_or_queue(command, words, request, replica),
+        if command.group == Group::Connection {
+            self.of_connection(command.name, words, replica);
+        } else {
+            self.execute_or_queue(command, words, request, replica);
         }
     }
 
@@ -264,12 +236,10 @@ impl Speaker {
         request: &[u8],
         replica: &mut dyn ReplicaHandle,
     ) {
-        let is_marked = match replica.version() {
-            // The first one says for all that follow by which commands the log goes.
-            Some(0) => command.kind != CommandKind::Reads,
-            Some(EARLIER) => false,
-            _ => command.kind.is_marked(),
-        };
+        // A replica of 0.1.7 restricts its clients to the commands of 0.1.0 while the log has
+        // writes but no mark. So the first write of a connection is marked, whatever it is.
+        let is_marked =
+            command.kind.is_marked() || command.kind != CommandKind::Reads && !self.has_marked;
         if request.first() == Some(&b'*')
             && !self.three
             && !is_marked
@@ -286,14 +256,14 @@ impl Speaker {
     }
 
     /// What comes before a command.
-    fn head(&self, random: bool, is_marked: bool, replica: &mut dyn ReplicaHandle) -> Vec<u8> {
+    fn head(&mut self, random: bool, is_marked: bool, replica: &mut dyn ReplicaHandle) -> Vec<u8> {
         let mut head = if self.three { vec![THREE] } else { vec![] };
-        // No randomness while all replicas must behave like those of an earlier version.
-        if random && replica.version() != Some(EARLIER) {
+        if random {
             head.push(SEED);
             head.extend_from_slice(&replica.random().max(1).to_le_bytes());
         }
         head.extend(is_marked.then_some(NEW));
+        self.has_marked |= is_marked;
         head
     }
 
@@ -316,13 +286,8 @@ impl Speaker {
                 let mut keys = vec![];
                 put_request(&mut keys, &words[1..]);
                 self.asked += 1;
-                let (asks, mark) = if replica.version() == Some(EARLIER) {
-                    (WATCH, UNCHANGED)
-                } else {
-                    (WATCH_KEYS, UNTOUCHED)
-                };
-                self.submit(&[&[asks], &keys[..]].concat(), replica);
-                self.watched.push(Watched { question: self.asked, digest: None, keys, mark });
+                self.submit(&[&[WATCH_KEYS], &keys[..]].concat(), replica);
+                self.watched.push(Watched { question: self.asked, digest: None, keys });
             }
             ("UNWATCH", false) => {
                 self.watched.clear();
@@ -359,10 +324,10 @@ impl Speaker {
             return self
                 .says(replica, "-EXECABORT Transaction discarded because of previous errors.");
         }
-        let mut command = self.head(together.random, replica.version() != Some(EARLIER), replica);
+        let mut command = self.head(together.random, true, replica);
         command.push(TOGETHER);
-        for Watched { digest, keys, mark, .. } in &watched {
-            command.push(*mark);
+        for Watched { digest, keys, .. } in &watched {
+            command.push(UNTOUCHED);
             command.extend_from_slice(&digest.unwrap_or_default());
             command.extend_from_slice(keys);
         }
@@ -380,7 +345,7 @@ impl Speaker {
                     waits.in_vain = true;
                 }
             }
-            [WATCH | WATCH_KEYS, digest @ ..] => {
+            [WATCH_KEYS, digest @ ..] => {
                 self.answered += 1;
                 let watched =
                     self.watched.iter_mut().find(|watched| watched.question == self.answered);
@@ -402,12 +367,11 @@ impl Speaker {
                 names: waits.keys.iter().map(Vec::as_slice).collect(),
                 time: waits.time,
             }),
-            _ => (self.holds && (self.open > 0 || self.unknown)).then(Wait::default),
+            _ => (self.holds && self.open > 0).then(Wait::default),
         }
     }
 
     pub(super) fn wake(&mut self, why: Wake, replica: &mut dyn ReplicaHandle) {
-        self.unknown = false;
         let Some(waits) = self.waits.as_mut().filter(|waits| waits.in_vain) else { return };
         match why {
             Wake::Ready => {

@@ -6,8 +6,6 @@ use heardof_log::server::Figures;
 /// What a connection has executed, and was told at once.
 #[derive(Default)]
 struct Heard {
-    /// By which commands the log goes; 9: the replica does not know.
-    version: u32,
     commands: Vec<String>,
     said: String,
     longest: usize,
@@ -30,9 +28,6 @@ impl ReplicaHandle for Heard {
     fn digest(&self) -> u64 {
         0
     }
-    fn version(&self) -> Option<u32> {
-        Some(self.version).filter(|version| *version != 9)
-    }
 }
 
 fn heard(text: &str) -> (Heard, Option<usize>) {
@@ -40,7 +35,7 @@ fn heard(text: &str) -> (Heard, Option<usize>) {
 }
 
 fn heard_with(password: &str, text: &str) -> (Heard, Option<usize>) {
-    let mut heard = Heard { version: 2, ..Heard::default() };
+    let mut heard = Heard::default();
     let used = Resp(password.into()).hear(&mut Speaker::default(), text.as_bytes(), &mut heard);
     (heard, used)
 }
@@ -69,7 +64,7 @@ fn requests_are_commands() {
 
 /// Says something with a connection, and answers each command by `answer`.
 fn says(speaker: &mut Speaker, text: &str, answer: &str) -> (Heard, Option<usize>, String) {
-    let (mut heard, mut out) = (Heard { version: 2, ..Heard::default() }, vec![]);
+    let (mut heard, mut out) = (Heard::default(), vec![]);
     let used = Resp::default().hear(speaker, text.as_bytes(), &mut heard);
     heard
         .commands
@@ -85,8 +80,7 @@ fn long_commands_go_in_parts() {
     for text in
         [format!("*2\r\n$3\r\nGET\r\n$100000\r\n{word}\r\n"), format!("MULTI\r\n{sets}EXEC\r\n")]
     {
-        let (mut speaker, mut heard, mut at) =
-            (Speaker::default(), Heard { version: 2, ..Heard::default() }, 0);
+        let (mut speaker, mut heard, mut at) = (Speaker::default(), Heard::default(), 0);
         // As it comes over a network; what is not used comes again.
         let mut end = 0;
         while end < text.len() {
@@ -196,7 +190,7 @@ fn a_client_waits_until_there_is_something() {
     );
     // Another one was faster.
     for (answer, waits) in [("B", true), ("*2\r\n", false)] {
-        let (mut heard, mut out) = (Heard { version: 2, ..Heard::default() }, vec![]);
+        let (mut heard, mut out) = (Heard::default(), vec![]);
         speaker.wake(Wake::Ready, &mut heard);
         assert!(heard.commands[0].starts_with("AN*4"));
         speaker.answer(answer.as_bytes(), &mut out);
@@ -207,7 +201,7 @@ fn a_client_waits_until_there_is_something() {
         (Wake::Refused, "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n"),
     ] {
         says(&mut speaker, text, "B");
-        let mut heard = Heard { version: 2, ..Heard::default() };
+        let mut heard = Heard::default();
         speaker.wake(why, &mut heard);
         assert_eq!((&*heard.said, speaker.waits()), (expected, None));
     }
@@ -281,40 +275,22 @@ fn other_protocols_are_refused() {
     assert!(heard(&"x".repeat(LONGEST + 1)).1.is_none(), "a line without end");
 }
 
-/// Replicas of an earlier version know no other commands, and do what they do in their way.
 #[test]
-fn the_log_goes_by_commands_that_all_replicas_know() {
-    let heard = |version: u32, text: &str| {
-        let mut heard = Heard { version, ..Heard::default() };
-        let used = Resp::default()
-            .hear(&mut Speaker::default(), text.as_bytes(), &mut heard)
-            .expect("it goes on");
-        (heard.commands, used == text.len())
-    };
+fn the_first_write_is_marked_and_so_is_each_command_that_has_changed() {
     let set = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n";
-    for (text, earlier, first, later) in [
-        (set, "*3 $3 SET", "N*3 $3 SET", "*3 $3 SET"),
-        ("EXPIRE k 5\r\n", "*3 $6 EXPIRE", "N*3 $6 EXPIRE", "N*3 $6 EXPIRE"),
-        ("ZADD z 1 a\r\n", "!-ERR ZADD is not known", "N*4 $4 ZADD", "N*4 $4 ZADD"),
-        ("SPOP s\r\n", "*2 $4 SPOP", "R", "R"),
-        ("WATCH k\r\n", "W*1", "w*1", "w*1"),
-        ("GET k\r\n", "*2 $3 GET", "*2 $3 GET", "*2 $3 GET"),
+    for (text, first, later) in [
+        (set, "N*3 $3 SET", "*3 $3 SET"),
+        ("EXPIRE k 5\r\n", "N*3 $6 EXPIRE", "N*3 $6 EXPIRE"),
+        ("ZADD z 1 a\r\n", "N*4 $4 ZADD", "N*4 $4 ZADD"),
+        ("SPOP s\r\n", "R", "R"),
+        ("WATCH k\r\n", "w*1", "w*1"),
+        ("GET k\r\n", "*2 $3 GET", "*2 $3 GET"),
     ] {
-        for (version, expected) in [(1, earlier), (0, first), (2, later)] {
-            let (commands, _) = heard(version, text);
-            assert!(
-                commands[0].starts_with(expected),
-                "{text:?} by version {version}: {commands:?}"
-            );
-        }
-        // As long as a replica does not know, what could change something waits.
-        assert_eq!(heard(9, text).1, text.starts_with("GET"), "{text:?}");
+        let commands = heard(&text.repeat(2)).0.commands;
+        assert!(commands[0].starts_with(first), "{commands:?}");
+        assert!(commands[1].starts_with(later), "{commands:?}");
     }
-    assert_eq!(heard(1, &format!("MULTI\r\n{set}EXEC\r\n")).0[2], "T*3 $3 SET $1 k $1 v ");
-    assert!(
-        heard(1, &format!("GET {}\r\n", "k".repeat(MAX_COMMAND))).0[0]
-            .starts_with("!-ERR a request may have")
-    );
+    assert!(heard(&format!("GET k\r\n{set}")).0.commands[1].starts_with("N*3 $3 SET"));
 }
 
 #[test]

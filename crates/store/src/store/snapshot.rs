@@ -7,7 +7,7 @@
 
 use super::numbers::put_score;
 use super::reply::Reply;
-use super::{Bytes, Held, MARKED, Store, Version};
+use super::{Bytes, Held, Store};
 use crate::encoding::{Parsed, parse, put_request};
 use heardof_core::value::digest_bytes;
 use heardof_log::{SnapshotReader, TakePiece};
@@ -167,7 +167,7 @@ impl Store {
         self.locks.snapshot(out);
         self.watched.snapshot(out);
         self.parts.snapshot(out);
-        if self.version == MARKED {
+        if self.is_marked {
             put_request(out, &[b"VERSION", b"2"]);
         }
     }
@@ -211,9 +211,8 @@ impl Store {
         let (mut answers, mut used) = (vec![], 0);
         while let Parsed::Request(words, length) = parse(&snapshot[used..]) {
             used += length;
-            self.version = Version(self.version.0.max(1));
             if let [b"VERSION", b"2"] = words[..] {
-                self.version = MARKED;
+                self.is_marked = true;
                 continue;
             }
             if let [b"PEXPIREAT", key, until] = words[..] {

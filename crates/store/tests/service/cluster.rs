@@ -3,6 +3,8 @@
 use heardof_linear::{Object, Operation};
 use heardof_net::reserve_addresses;
 use heardof_test_support::{poll_for, wait_for, wait_until};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
@@ -278,7 +280,8 @@ pub fn work(
     start: Instant,
     end: Instant,
 ) -> Vec<Operation<Counter>> {
-    let (mut address, mut history, mut bits) = (first, vec![], first as u64 + 1);
+    let (mut address, mut history) = (first, vec![]);
+    let mut random = SplitMix64::seed_from_u64(first as u64);
     let mut client = None;
     while now() < end {
         let Some(asks) = &mut client else {
@@ -286,8 +289,7 @@ pub fn work(
             address += usize::from(client.is_none());
             continue;
         };
-        bits = bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        let (key, by) = (bits >> 33 & 31, (bits >> 40 & 3) as i64);
+        let (key, by) = (random.next_u64() % 32, (random.next_u64() % 4) as i64);
         let nanos = || start.elapsed().as_nanos() as u64;
         let called = nanos();
         let answer = asks.ask(&format!("INCRBY {key} {by}"));

@@ -10,7 +10,7 @@ fn client(cluster: &Cluster, id: usize) -> Client {
 
 fn request(words: &[&[u8]]) -> Vec<u8> {
     let mut request = vec![];
-    heardof_store::resp::put_request(&mut request, words);
+    heardof_store::put_request(&mut request, words);
     request
 }
 

@@ -10,7 +10,7 @@ use heardof_log::{Batch, Disk, Replica, StateMachine, fingerprint};
 use heardof_node::App;
 use heardof_node::storage::Owner;
 use heardof_store::Store;
-use heardof_store::resp::put_request;
+use heardof_store::put_request;
 use heardof_test_support::{not_tested, wait_until};
 use std::fs::File;
 use std::io::Write;

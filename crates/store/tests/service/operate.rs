@@ -62,7 +62,8 @@ fn what_is_wrong_in_a_configuration_has_a_line() {
 /// An answer over TLS, as far as this.
 fn asked(cluster: &Cluster, access: &Access, request: &str, end: &str) -> Option<String> {
     let whole = |answer: &[u8]| String::from_utf8_lossy(answer).contains(end);
-    heardof_net::ask(cluster.client_addresses[1], Some(access), request.as_bytes(), PATIENCE, whole)
+    let address = cluster.client_addresses[1].into();
+    heardof_net::ask(&address, Some(access), request.as_bytes(), PATIENCE, whole)
         .ok()
         .and_then(|text| String::from_utf8(text).ok())
 }

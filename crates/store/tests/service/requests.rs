@@ -105,10 +105,10 @@ fn certificates_are_replaced_without_a_restart() {
     let [old_client, new_client] =
         [&live, &new].map(|folder| Access::open(folder).expect("they were made"));
     let writes = |client: &Access, id: usize| {
-        let answer =
-            heardof_net::ask(addresses[id], Some(client), b"SET a b\r\n", PATIENCE, |answer| {
-                answer.ends_with(b"\n")
-            });
+        let address = addresses[id].into();
+        let answer = heardof_net::ask(&address, Some(client), b"SET a b\r\n", PATIENCE, |answer| {
+            answer.ends_with(b"\n")
+        });
         answer.is_ok_and(|answer| answer == b"+OK\r\n")
     };
     wait_until("they find each other", || (0..3).all(|id| writes(&old_client, id)));

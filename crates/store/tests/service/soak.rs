@@ -16,6 +16,8 @@
 
 use crate::cluster::{Client, Cluster, PATIENCE, folder, memory, now};
 use heardof_test_support::deliberate_delay;
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::fs::File;
 use std::io::{self, Read, Seek, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -51,7 +53,7 @@ struct Point {
 /// The end of a connection that sends.
 struct Sender {
     stream: TcpStream,
-    bits: u64,
+    random: SplitMix64,
     request: Vec<u8>,
 }
 
@@ -67,7 +69,7 @@ fn connect(address: SocketAddr, k: usize) -> io::Result<(Sender, Reader)> {
     let stream = TcpStream::connect(address)?;
     stream.set_nodelay(true)?;
     let reader = Reader { stream: stream.try_clone()?, answer: vec![0; 64 * 1024], lines: 0 };
-    Ok((Sender { stream, bits: k as u64 + 1, request: vec![] }, reader))
+    Ok((Sender { stream, random: SplitMix64::seed_from_u64(k as u64), request: vec![] }, reader))
 }
 
 impl Sender {
@@ -75,16 +77,12 @@ impl Sender {
     fn send(&mut self) -> io::Result<()> {
         self.request.clear();
         for k in 0..AT_ONCE {
-            self.bits = self
-                .bits
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(1_442_695_040_888_963_407);
-            let key = (self.bits >> 33) % KEYS;
+            let key = self.random.next_u64() % KEYS;
             if k % 2 == 0 {
                 write!(
                     self.request,
                     "*3\r\n$3\r\nSET\r\n$9\r\nkey{key:06}\r\n$100\r\n{:0100}\r\n",
-                    self.bits
+                    self.random.next_u64()
                 )?;
             } else {
                 write!(self.request, "*2\r\n$6\r\nSTRLEN\r\n$9\r\nkey{key:06}\r\n")?;

@@ -3,6 +3,8 @@
 
 use super::*;
 use crate::store::commands::COMMANDS;
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 
 const WORDS: &[&str] = &[
     "a",
@@ -121,12 +123,8 @@ const SHAPES: &[&str] = &[
 #[test]
 #[ignore = "slow"]
 fn whatever_clients_say_replicas_stay_the_same() {
-    let mut random = 42_u64;
-    let mut next = |most: usize| {
-        random =
-            random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (random >> 33) as usize % most
-    };
+    let mut random = SplitMix64::seed_from_u64(42);
+    let mut next = |most: usize| random.next_u64() as usize % most;
     let (mut store, mut other, mut accepted) =
         (Store::default(), Store::default(), BTreeSet::new());
     // A replica with a tiny limit for replies must keep the same state.

@@ -1,6 +1,8 @@
 //! Sorted sets, and what takes members by chance.
 
 use super::*;
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::collections::BTreeMap;
 
 #[test]
@@ -49,11 +51,9 @@ fn sorted_sets() {
 /// The same as a plain map that is sorted each time.
 #[test]
 fn members_are_in_order_whatever_comes_and_goes() {
-    let (mut sorted, mut twin, mut random) = (Sorted::default(), BTreeMap::new(), 1_u64);
-    let mut next = || {
-        random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-        random >> 33
-    };
+    let (mut sorted, mut twin) = (Sorted::default(), BTreeMap::new());
+    let mut random = SplitMix64::seed_from_u64(1);
+    let mut next = || random.next_u64();
     for step in 0..20_000 {
         let (member, score) = ((next() % 2000).to_string().into_bytes(), (next() % 50) as f64);
         if next() % 3 > 0 {
