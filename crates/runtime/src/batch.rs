@@ -13,11 +13,10 @@
 //! commands, but has no gaps.
 //!
 //! `end 1` is the [seal](crate::seal): a batch without commands, whose `first` is `u64::MAX` and whose
-//! `origin` is a process id. Earlier releases take it for a gap and stop, so they acknowledge no
-//! later command either.
+//! `origin` is a process id.
 //!
 //! `version 1` announces a [version](crate::versions): a signed batch without commands, whose `first`
-//! is `u64::MAX - 1` and whose `origin` is the version. Release 0.1.4 ignores it.
+//! is `u64::MAX - 1` and whose `origin` is the version.
 
 use crate::payload::{Content, opaque};
 use heardof_core::value::{DecodeError, Value, take};

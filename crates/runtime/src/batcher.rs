@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 /// A batch is closed when it has this many bytes.
-pub const MAX_BATCH: usize = 1 << 20;
+pub(crate) const MAX_BATCH: usize = 1 << 20;
 
 /// Batches are repeated blindly until they have this many bytes together. They may be in a log
 /// already and only lack a commit, and copies would fill the disk and slow down the cluster further.

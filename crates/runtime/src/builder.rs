@@ -35,7 +35,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// The time-out of a request, unless [`Runtime::with_timeout`] sets another.
-pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The settings of a process.
 #[must_use = "the process runs only after `start`"]
@@ -151,7 +151,7 @@ impl<P: Described> Builder<P> {
     }
 
     /// Refuses requests while this many bytes of them have no answer. The default is
-    /// [`MAX_QUEUED`].
+    /// [`heardof_log::MAX_QUEUED`].
     pub fn queue_limit(self, bytes: usize) -> Self {
         Builder { queue_limit: bytes.max(1), ..self }
     }
@@ -164,9 +164,9 @@ impl<P: Described> Builder<P> {
     }
 
     /// Where members may lie: offers only signed batches, and does not start without signing keys.
-    /// A cluster of a release before 0.1.4 otherwise signs once all its members are upgraded, which
-    /// a faulty one can prevent. With this setting at one member, n − f upgraded ones suffice, and
-    /// the rest fall behind until they are upgraded.
+    /// A cluster that has begun without them otherwise signs once all its members have the keys,
+    /// which a faulty one can prevent. With this setting at one member, n − f members with keys
+    /// suffice, and the rest cannot go on until they have them.
     pub fn require_signatures(self) -> Self {
         Builder { urgency: Urgency::Required, ..self }
     }

@@ -90,7 +90,7 @@ impl<P: Process, M: Mode> Runtime<P, M> {
         Runtime { owner: Arc::new(Owner { inbox, feed }), timeout }
     }
 
-    /// A handle of the same process whose requests have this time-out.
+    /// A handle of the same process whose requests have this time-out instead of 30 seconds.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Self {
         Runtime { owner: self.owner.clone(), timeout }

@@ -16,7 +16,7 @@ use heardof_node::{Alarm, App, Health, InstanceId, Join, Node, ProposeError};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How long the first proposals of a process wait to learn what its peers have released, in
-/// nanoseconds. Peers of earlier releases never tell.
+/// nanoseconds. Peers may be down or faulty.
 const FLOORS_TIME: u64 = 300_000_000;
 /// How often an incomplete certificate is looked at, in nanoseconds.
 const CERTIFICATE_TICK: u64 = 250_000_000;

@@ -3,7 +3,7 @@
 //!
 //! | a batch | counts |
 //! |---|---|
-//! | unsigned | before the first signed batch, valid or not. Earlier releases cannot decode that one, so they never get further |
+//! | unsigned | before the first signed batch, valid or not. |
 //! | an unsigned seal | the same, but not in a cluster that was [founded](Provenance) with signatures |
 //! | an *introduction*: signed and empty | as the first one of its signer. Its origin becomes the signer's *salt* |
 //! | any other signed one | if the signature covers that salt. So a batch of an earlier cluster with the same name and keys does not |
@@ -60,7 +60,7 @@ impl Pen {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Offers {
     Nothing,
-    /// Batches that an earlier release can read.
+    /// Some members lack the keys to verify a signature.
     Unsigned,
     /// No command is signed before the introduction is in the stream. An unsigned copy of it could
     /// otherwise count too.
@@ -70,7 +70,7 @@ pub(crate) enum Offers {
     Signed,
 }
 
-/// Whether a cluster of an earlier release begins to sign before all members can verify.
+/// Whether an unsigned cluster begins to sign before all members can verify.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Urgency {
     None,

@@ -1,5 +1,5 @@
 //! Whole clusters of runtimes in virtual time, for the tests of this crate and for
-//! `testing/canaries`. **No stable API.**
+//! `testing/canaries`.
 //!
 //! Each process runs the code that ships, from the handle to the node's file. Only what the
 //! operating system provides is simulated. A run depends on nothing but its kind and its seed:

@@ -102,7 +102,7 @@ fn a_lost_majority_shows_in_events_and_health() {
     let first = site.on_disk(0).on_event(move |event| _ = sender.send(event.clone())).start(());
     let mut logs: Vec<Log> = all(vec![first, site.on_disk(1).start(())]);
     let expect = |notice: Notice| {
-        let next = || events.recv_timeout(heardof_runtime::DEFAULT_TIMEOUT).ok();
+        let next = || events.recv_timeout(std::time::Duration::from_secs(30)).ok();
         assert!(std::iter::from_fn(next).any(|event| event == Event::Notice(notice.clone())));
     };
     logs[0].submit("first".into()).wait().unwrap();

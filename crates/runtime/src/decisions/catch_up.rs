@@ -41,7 +41,7 @@ const FIRST_FETCH_PAUSE: u64 = 1000 * MS;
 /// A process that has had no turn for so long may have missed anything.
 const ABSENCE: u64 = 2000 * MS;
 /// How long a process that has found a majority waits for the first answers before it is ready.
-/// Peers of earlier releases never answer.
+/// A faulty peer may never answer.
 const COMPARISON_TIME: u64 = 1000 * MS;
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

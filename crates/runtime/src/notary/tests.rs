@@ -145,7 +145,7 @@ fn a_seal_needs_the_votes_of_two_members_of_this_cluster() {
 }
 
 #[test]
-fn only_a_cluster_of_an_earlier_release_has_an_unsigned_seal() {
+fn only_a_cluster_that_began_unsigned_has_an_unsigned_seal() {
     let stream = || [unsigned(1, 0, "a"), RawBatch::seal(Pid::new(3)), unsigned(1, 0, "ab")];
     for (provenance, expected, offers) in [
         (Provenance::Founded, "ab", Offers::Introduction),

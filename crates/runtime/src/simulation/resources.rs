@@ -3,7 +3,7 @@
 
 use super::program::Algorithm;
 use super::world::{Coverage, Crash, SECOND, World, poll};
-use crate::MAX_PROPOSAL;
+use heardof_log::MAX_PROPOSAL;
 use heardof_sim::platform::{Conditions, Limits, MS, Random, Usage};
 
 /// How many commands are judged.
