@@ -1,5 +1,5 @@
 //! Whether a history of concurrent operations is linearizable: as if each had happened at one
-//! moment between its call and its return.
+//! moment between its call and its return. This crate is internal, and has no stable API.
 //!
 //! The search of [Wing, Gong, Testing and verifying concurrent objects, 1993] with the memory of
 //! [Lowe, Testing for linearizability, 2017]: operations are taken in every order that their times
@@ -8,7 +8,6 @@
 
 mod search;
 
-#[doc(hidden)]
 pub use search::Search;
 use std::collections::BTreeMap;
 
@@ -40,35 +39,19 @@ pub struct Operation<O: Object> {
 
 /// The first key whose operations are not linearizable.
 pub fn broken<O: Object>(history: &[Operation<O>]) -> Option<u64> {
-    broken_within(history, u64::MAX).expect("no search takes that many steps")
-}
-
-/// A search has reached its limit without a result.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub struct Undecided;
-
-/// As [`broken`], with a limit: the search is exponential in the number of concurrent operations.
-///
-/// # Errors
-/// If it takes more than `max_steps` for one key.
-pub fn broken_within<O: Object>(
-    history: &[Operation<O>],
-    max_steps: u64,
-) -> Result<Option<u64>, Undecided> {
     let mut of_key: BTreeMap<u64, Vec<&Operation<O>>> = BTreeMap::new();
     history.iter().for_each(|operation| of_key.entry(operation.key).or_default().push(operation));
-    for (key, operations) in of_key {
-        if !Search::new(operations).advance(max_steps).ok_or(Undecided)? {
-            return Ok(Some(key));
-        }
-    }
-    Ok(None)
+    of_key.into_iter().find_map(|(key, operations)| {
+        let is_linearizable = Search::new(operations).advance(u64::MAX);
+        (!is_linearizable.expect("no search takes that many steps")).then_some(key)
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rand_xoshiro::SplitMix64;
+    use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 
     /// A register: `Some(v)` writes v, `None` reads.
     struct Register;
@@ -149,8 +132,8 @@ mod tests {
     fn writes_that_nobody_reads_cost_few_steps() {
         let unknown = String::from_iter((2..60).map(|value| format!("w{value} 0-, ")));
         let stale = history(&format!("{unknown}w1 1-2, r7 3-4, r1 5-6"));
-        assert_eq!(broken_within(&stale, 100_000), Ok(Some(0)));
-        assert_eq!(broken_within(&stale, 10), Err(Undecided));
+        assert_eq!(Search::new(stale.iter().collect()).advance(100_000), Some(false));
+        assert_eq!(Search::new(stale.iter().collect()).advance(10), None);
     }
 
     /// Tries every order.
@@ -186,13 +169,8 @@ mod tests {
     }
 
     fn generator() -> impl FnMut(u64) -> u64 {
-        let mut bits = 7_u64;
-        move |below| {
-            bits = bits
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(1_442_695_040_888_963_407);
-            (bits >> 33) % below
-        }
+        let mut random = SplitMix64::seed_from_u64(7);
+        move |below| random.next_u64() % below
     }
 
     /// Many operations over many keys, each at a moment within its times; some return nothing. Then

@@ -15,7 +15,7 @@ const UNKNOWN: usize = 1;
 /// How many values of `open` share a set of visits.
 const OPEN_PER_SET: usize = 4;
 
-/// A search in progress. **No stable API.**
+/// A search in progress.
 pub struct Search<'a, O: Object> {
     operations: Vec<&'a Operation<O>>,
     events: Events,

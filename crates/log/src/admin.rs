@@ -91,7 +91,7 @@ fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String>
     let silent =
         || io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {PATIENCE:?}"));
     let answer =
-        match heardof_net::ask_at(address, access.certificate.as_ref(), &out, PATIENCE, is_over) {
+        match heardof_net::ask(address, access.certificate.as_ref(), &out, PATIENCE, is_over) {
             Ok(answer) if is_whole(&answer) => answer,
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Err(closed()),
             Err(error) if error.kind() != io::ErrorKind::WouldBlock => return Err(error),

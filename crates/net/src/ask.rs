@@ -4,7 +4,7 @@ use crate::{Address, NetError, tls};
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, StreamOwned};
 use std::io::{self, Read, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::net::TcpStream;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,25 +33,11 @@ impl Access {
 }
 
 /// Sends `question` and reads until `is_whole` accepts the answer. With `access`, both sides
-/// present a certificate, and the server's has to be for its IP address.
+/// present a certificate, and the server's has to be for its host.
 ///
 /// # Errors
-/// If the connection fails, or nothing arrives for `patience`.
+/// If the host is unknown, the connection fails, or nothing arrives for `patience`.
 pub fn ask(
-    address: SocketAddr,
-    access: Option<&Access>,
-    question: &[u8],
-    patience: Duration,
-    is_whole: impl Fn(&[u8]) -> bool,
-) -> io::Result<Vec<u8>> {
-    ask_at(&address.into(), access, question, patience, is_whole)
-}
-
-/// Like [`ask`], for any [`Address`]. The server's certificate has to be for its host.
-///
-/// # Errors
-/// As for [`ask`]; also if the host is unknown.
-pub fn ask_at(
     address: &Address,
     access: Option<&Access>,
     question: &[u8],
@@ -69,7 +55,7 @@ pub fn ask_at(
     Ok(answer)
 }
 
-/// Like [`ask_at`], for an answer that is read while it arrives. A read fails if nothing arrives
+/// Like [`ask`], for an answer that is read while it arrives. A read fails if nothing arrives
 /// for `patience`.
 ///
 /// # Errors

@@ -15,8 +15,7 @@ use heardof_core::value::digest_bytes;
 use heardof_lean::SortedMap;
 use std::fmt::Debug;
 
-/// Equal for two texts only if either can continue a run of the other. **No stable API.**
-#[doc(hidden)]
+/// Equal for two texts only if either can continue a run of the other.
 pub fn behaviour(typed: &Typed) -> u64 {
     let mut digest = Digest { typed, hash: 0, variables: SortedMap::new(), helpers: vec![] };
     let source = &typed.source;

@@ -363,7 +363,7 @@ mod tests {
         let issuance = Issuance::default().valid_for_days(3650);
         let own = issuance.sign(&["p0.chain".into()], &intermediate).unwrap();
 
-        let files = crate::certificate_files(&cluster, Pid::new(0));
+        let files = crate::tls::certificate_files(&cluster, Pid::new(0));
         fs::write(cluster.certificates.join(AUTHORITY), root.pem()).unwrap();
         fs::write(files.0, own.certificate + &intermediate.pem()).unwrap();
         fs::write(files.1, own.key).unwrap();
@@ -389,7 +389,7 @@ mod tests {
     #[test]
     fn a_key_that_cannot_be_used_is_named() {
         let cluster = cluster_with_intermediate(3000);
-        let key = crate::certificate_files(&cluster, Pid::new(0)).1;
+        let key = crate::tls::certificate_files(&cluster, Pid::new(0)).1;
         // It has the right label, and no key of a known type.
         let label = "PRIVATE KEY-----";
         fs::write(&key, format!("-----BEGIN {label}\nMAA=\n-----END {label}\n")).unwrap();

@@ -36,11 +36,11 @@ pub type ClientId = u64;
 
 /// The maximum number of clients, if the limit on open files allows it. Further clients wait until
 /// one disconnects.
-pub const MAX_CLIENTS: usize = 16_384;
+pub(crate) const MAX_CLIENTS: usize = 16_384;
 /// The file descriptors reserved for disks and peers.
 const NOT_FOR_CLIENTS: usize = 64;
 /// The node stops reading from a client with more than this many bytes of queued replies.
-pub const ENOUGH_TO_READ: usize = 1 << 20;
+pub(crate) const ENOUGH_TO_READ: usize = 1 << 20;
 /// A client with more than this many bytes of queued replies is disconnected. Two replies of the
 /// maximum length fit.
 pub const TOO_MUCH_TO_READ: usize = 160 << 20;
@@ -49,7 +49,7 @@ pub const TOO_MUCH_TO_READ: usize = 160 << 20;
 pub const MOST_UNUSED: usize = 1 << 20;
 /// When the queued replies of all clients exceed this many bytes, clients with more than 64 KiB are
 /// disconnected.
-pub const TOO_MUCH_FOR_ALL: usize = 1 << 30;
+pub(crate) const TOO_MUCH_FOR_ALL: usize = 1 << 30;
 const FEW: usize = 64 * 1024;
 /// A connection with another process ends when nothing arrives there for so long.
 const LOST: Duration = Duration::from_millis(500);
@@ -241,11 +241,10 @@ impl Clients {
     }
 
     /// Like [`call_at`](Clients::call_at), for a process that may be no member. With TLS, its
-    /// certificate has to be for this name. **No stable API.**
+    /// certificate has to be for this name.
     ///
     /// # Errors
     /// As for [`call_at`](Clients::call_at); also if no certificate can have that name.
-    #[doc(hidden)]
     pub fn call_named(&mut self, name: &str, endpoint: &Endpoint) -> io::Result<ClientId> {
         let name = name.to_string().try_into().map_err(io::Error::other)?;
         self.dial(Callee::Named(name), endpoint)
@@ -590,7 +589,7 @@ impl Clients {
     }
 }
 
-/// The index of a client: below [`MAX_CLIENTS`] plus a few for outgoing connections. It is reused
+/// The index of a client: below `MAX_CLIENTS` plus a few for outgoing connections. It is reused
 /// after the client disconnects.
 pub fn place(client: ClientId) -> usize {
     (client & ((1 << 20) - 1)) as usize

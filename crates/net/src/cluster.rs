@@ -44,10 +44,10 @@ use toml::Spanned;
 pub const DEFAULT_ROUND_TIMEOUT: Duration = Duration::from_millis(50);
 
 /// The longest round time-out that makes sense. Guards against mistaken units.
-pub const MAX_ROUND_TIMEOUT: Duration = Duration::from_secs(3600);
+pub(crate) const MAX_ROUND_TIMEOUT: Duration = Duration::from_secs(3600);
 
 /// The folder with the certificates where the file names none.
-pub const CERTIFICATES: &str = "certificates";
+pub(crate) const CERTIFICATES: &str = "certificates";
 
 /// The assumption that the network authenticates senders. An algorithm for Byzantine processes
 /// needs it to run without TLS.
@@ -217,7 +217,8 @@ impl Cluster {
         };
         let round_timeout = match &parsed.round_timeout {
             None => DEFAULT_ROUND_TIMEOUT,
-            Some(text) => duration(text.get_ref())
+            Some(text) => humantime::parse_duration(text.get_ref())
+                .ok()
                 .filter(|d| !d.is_zero() && *d <= MAX_ROUND_TIMEOUT)
                 .ok_or_else(|| {
                     wrong(
@@ -430,8 +431,7 @@ impl Cluster {
     }
 
     /// The members of the round barrier of an algorithm with these parameters, in the order of their
-    /// ids. **No stable API.**
-    #[doc(hidden)]
+    /// ids.
     pub fn barrier_members(&self, parameters: &Datum) -> Result<Vec<Pid>, NetError> {
         match &self.barrier {
             Some(roles) => roles.members(parameters, self.n()).map_err(|why| self.problem(why)),
@@ -511,21 +511,6 @@ fn addresses(entries: &[ProcessEntry]) -> Result<Vec<Address>, Problem> {
     }
     // n entries, all ids below n, none twice: all are there, in order.
     Ok(by_id.into_values().collect())
-}
-
-/// Parses a whole number with its unit: `50ms`, `2s`, `100us`, `1500ns`, `1m`. All command lines
-/// and configuration files use it.
-pub fn duration(text: &str) -> Option<Duration> {
-    let digits = text.find(|c: char| !c.is_ascii_digit())?;
-    let count: u64 = text[..digits].parse().ok()?;
-    match text[digits..].trim() {
-        "ns" => Some(Duration::from_nanos(count)),
-        "us" | "µs" => Some(Duration::from_micros(count)),
-        "ms" => Some(Duration::from_millis(count)),
-        "s" => Some(Duration::from_secs(count)),
-        "m" => count.checked_mul(60).map(Duration::from_secs),
-        _ => None,
-    }
 }
 
 /// How frames travel.

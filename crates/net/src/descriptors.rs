@@ -14,7 +14,7 @@ const LIFETIME: Duration = Duration::from_secs(5);
 /// Like the limit itself, this is shared by the whole process.
 static SHORTAGE: Mutex<Option<Deadline>> = Mutex::new(None);
 
-/// Whether a connection has just failed for lack of a descriptor. **No stable API.**
+/// Whether a connection has just failed for lack of a descriptor.
 pub fn lacks_descriptors() -> bool {
     SHORTAGE.lock().unwrap_or_else(PoisonError::into_inner).and_then(Deadline::remaining).is_some()
 }

@@ -2,8 +2,7 @@
 
 use ring::digest::{SHA256, digest};
 
-/// The SHA-256 of these bytes. **No stable API.**
-#[doc(hidden)]
+/// The SHA-256 of these bytes.
 pub fn sha256(bytes: &[u8]) -> [u8; 32] {
     digest(&SHA256, bytes).as_ref().try_into().expect("SHA-256 has 32 bytes")
 }

@@ -17,7 +17,7 @@ use std::time::Duration;
 /// How long a full disk is left alone before the next try.
 pub(crate) const FULL: Duration = Duration::from_nanos(FULL_DISK_RETRY);
 
-/// A data directory of the operating system. **No stable API.**
+/// A data directory of the operating system.
 pub fn directory(path: &Path) -> Directory {
     Directory { files: Arc::new(OsFiles), path: path.to_path_buf(), size_divisor: 1 }
 }

@@ -9,6 +9,7 @@ pub use faulty::{FaultyOptions, run_faulty};
 pub use impairment::Impairment;
 pub use long_lived::{Application, Report, Session, Summary, run_long_lived};
 
+use crate::disk::Truncation;
 use crate::host::{Host, Identity, TraceFile, nanos};
 use crate::{Cluster, NetError, Refused, TransportKind, random_seed};
 use heardof_core::ir::typed::Typed;
@@ -200,8 +201,13 @@ pub fn run<P: Specified>(
 ) -> Result<Outcome, NetError> {
     let typed = options.storage.as_ref().and_then(|_| Typed::of::<P>());
     let identity = Identity::of::<P>(cluster, me, options.fingerprint)?.with_text(typed.as_ref());
-    let (host, entries) =
-        Host::open(cluster, &identity, options.storage.as_deref(), own_seed(options, me))?;
+    let (host, entries) = Host::open(
+        cluster,
+        &identity,
+        options.storage.as_deref(),
+        own_seed(options, me),
+        Truncation::Unnoticed,
+    )?;
     run_on::<P>((host, entries), cluster, me, input, options, on_news)
 }
 

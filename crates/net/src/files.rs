@@ -1,5 +1,5 @@
 //! The real file system, for nodes and for the replicated log. For example,
-//! `create_directory(path, sync_directory)` survives a power failure. No stable API.
+//! `create_directory(path, sync_directory)` survives a power failure.
 
 pub use heardof_node::disk::{is_full, parent_directory};
 

@@ -22,6 +22,8 @@ use heardof_node::storage::{Entry, Owner, Refusal};
 use heardof_node::turn::{self, Durable, Io};
 use heardof_node::{Engine, InstanceId, Output, wire};
 use mio::Events;
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
@@ -111,25 +113,22 @@ impl TraceFile {
     }
 }
 
-/// A pseudo-random sequence for injected loss (SplitMix64).
+/// A pseudo-random sequence for injected loss.
 pub(crate) struct Loss {
     share: f64,
-    state: u64,
+    random: SplitMix64,
 }
 
 impl Loss {
     pub(crate) fn new(share: f64, seed: u64) -> Loss {
-        Loss { share, state: seed }
+        Loss { share, random: SplitMix64::seed_from_u64(seed) }
     }
     fn strikes(&mut self) -> bool {
         if self.share == 0.0 {
             return false;
         }
-        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let z = (self.state ^ (self.state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         // 53 bits make a number of [0, 1).
-        (((z ^ (z >> 31)) >> 11) as f64) / ((1u64 << 53) as f64) < self.share
+        ((self.random.next_u64() >> 11) as f64) / ((1u64 << 53) as f64) < self.share
     }
 }
 
@@ -309,15 +308,6 @@ impl Host {
     /// Opens network and disk, and says what was durable: `None` without a disk. `seed` is that of
     /// injected loss.
     pub(crate) fn open(
-        cluster: &Cluster,
-        identity: &Identity,
-        storage: Option<&Path>,
-        seed: u64,
-    ) -> Result<(Host, Option<BTreeMap<InstanceId, Entry>>), NetError> {
-        Host::open_with(cluster, identity, storage, seed, Truncation::Unnoticed)
-    }
-
-    pub(crate) fn open_with(
         cluster: &Cluster,
         identity: &Identity,
         storage: Option<&Path>,
@@ -639,7 +629,7 @@ mod tests {
             .with_parameter("shortcut", "false");
         let identity = Identity::of::<LastVoting<u64>>(&cluster, Pid::new(0), 0).unwrap();
         let (mut host, _) =
-            Host::open_with(&cluster, &identity, Some(&directory), 0, Truncation::Refused).unwrap();
+            Host::open(&cluster, &identity, Some(&directory), 0, Truncation::Refused).unwrap();
         let node = Node::<LastVoting<u64>>::new(Config::new("full", 0, Pid::new(0), 1)).unwrap();
         let mut hosted = Hosted { node, app: NoApp };
 

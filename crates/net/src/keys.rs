@@ -58,7 +58,7 @@ impl Keys for Ed25519Keys {
     }
 }
 
-/// Whether the owner of an Ed25519 key has made this signature of `text`. **No stable API.**
+/// Whether the owner of an Ed25519 key has made this signature of `text`.
 pub fn verify_signature(key: &[u8; 32], text: &[u8], signature: &Signature) -> bool {
     UnparsedPublicKey::new(&ED25519, key).verify(text, signature).is_ok()
 }
@@ -79,7 +79,7 @@ fn read(path: &Path) -> Result<Vec<u8>, NetError> {
     read_pem(path)
 }
 
-/// The public keys, by process. **No stable API.**
+/// The public keys, by process.
 pub fn public_keys(cluster: &Cluster) -> Result<Vec<[u8; 32]>, NetError> {
     let signers = cluster.certificates.join(SIGNERS);
     let key = |found: Result<SubjectPublicKeyInfoDer<'_>, _>| {
@@ -137,11 +137,10 @@ pub(crate) fn digest<P: Process>(cluster: &Cluster) -> Result<Option<u64>, NetEr
     needs_keys::<P>(cluster).then(|| signers_digest(cluster)).transpose()
 }
 
-/// A digest of the public keys. **No stable API.**
+/// A digest of the public keys.
 ///
 /// # Errors
 /// If their file is missing or has no such keys.
-#[doc(hidden)]
 pub fn signers_digest(cluster: &Cluster) -> Result<u64, NetError> {
     Ok(digest_bytes(public_keys(cluster)?.as_flattened()))
 }
@@ -242,10 +241,10 @@ mod tests {
         }
         let wide: Vec<u8> =
             format!("\u{feff}{public}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-        for (bytes, words) in [(&wide[..], "UTF-16"), (&public.as_bytes()[..50], "ends within")] {
-            fs::write(&signers, bytes).expect("written");
-            assert!(error().contains(words), "{}", error());
-        }
+        fs::write(&signers, wide).expect("written");
+        assert_eq!(error(), "");
+        fs::write(&signers, &public[..50]).expect("written");
+        assert!(error().contains("ends within"), "{}", error());
         fs::write(&signers, format!("\u{feff}{}", public.replace('\n', "\r\n"))).expect("written");
         assert_eq!(error(), "");
         fs::rename(private_file(&cluster, q), private_file(&cluster, p)).expect("renamed");

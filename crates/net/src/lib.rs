@@ -1,5 +1,5 @@
 //! Processes of a real cluster: the node of `heardof-node` with sockets, a clock and a file for its
-//! trace.
+//! trace. This crate is internal, and has no stable API.
 //!
 //! ```text
 //!   cluster.toml ──► [`Cluster`] ──┐                 ┌── transport: UDP, TCP or TLS, one readiness queue, no threads
@@ -23,9 +23,7 @@ mod digest;
 mod disk;
 mod driver;
 mod error;
-#[doc(hidden)]
 pub mod files;
-pub mod garbage;
 mod host;
 mod keys;
 mod listener;
@@ -46,20 +44,15 @@ mod transport;
 mod udp;
 
 pub use address::{Address, Endpoint};
-pub use ask::{Access, ask, ask_at, ask_for_stream};
-#[doc(hidden)]
+pub use ask::{Access, ask, ask_for_stream};
 pub use behaviour::behaviour;
 pub use certificates::{Issuance, issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::{Deadline, unix_time};
 pub use cluster::{Cluster, Recovery, TransportKind};
-#[doc(hidden)]
 pub use descriptors::lacks_descriptors;
-#[doc(hidden)]
 pub use digest::sha256;
-#[doc(hidden)]
 pub use disk::directory;
-#[doc(hidden)]
 pub use driver::Impairment;
 pub use driver::{
     Application, Ending, Event, Options, Outcome, Report, Session, Summary, run, run_long_lived,
@@ -68,27 +61,13 @@ pub use driver::{FaultyOptions, run_faulty};
 pub use error::NetError;
 pub use host::frame_header;
 pub use keys::{SigningCost, signers_digest, signing_keys};
-#[doc(hidden)]
 pub use keys::{public_keys, verify_signature};
 pub use load::{Load, Measured, Workload, load};
-#[allow(deprecated)]
-pub use local::free_addresses;
 pub use local::{ReservedAddresses, reserve_addresses};
-pub use lock::FileLock;
 pub use random::random_seed;
-#[doc(hidden)]
 pub use refused::Remote;
 pub use refused::{Refused, Why};
 pub use serve::{Extensions, SHORTEST_SLEEP, ServeOptions, Served, Service, serve, serve_on};
-#[doc(hidden)]
 pub use serve::{Serving, Setup};
 pub use thread::{PolledNode, Scheduler, SharedThread};
-pub use tls::{AUTHORITY, Certificates, Validity, certificate_files, certificate_name};
-
-#[deprecated(note = "renamed to `Workload`")]
-#[doc(hidden)]
-pub use Workload as Subject;
-
-#[deprecated(note = "renamed to `Event`")]
-#[doc(hidden)]
-pub use Event as News;
+pub use tls::{AUTHORITY, Certificates, Validity, certificate_name};

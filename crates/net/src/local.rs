@@ -1,7 +1,6 @@
 //! Addresses for clusters on one machine.
 
 use socket2::{Domain, Socket, Type};
-use std::hash::{BuildHasher, RandomState};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::ops::Deref;
@@ -41,8 +40,7 @@ impl Deref for ReservedAddresses {
 /// # Errors
 /// If too few ports are free.
 pub fn reserve_addresses(count: usize) -> io::Result<ReservedAddresses> {
-    // The standard library has no other source of chance.
-    let start = RandomState::new().hash_one(count) as usize % PORTS.len();
+    let start = crate::random_seed() as usize % PORTS.len();
     let ports = (0..PORTS.len())
         .map(|k| PORTS.start + ((start + k) % PORTS.len()) as u16)
         .map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
@@ -55,18 +53,6 @@ pub fn reserve_addresses(count: usize) -> io::Result<ReservedAddresses> {
         addresses,
         reserved: if cfg!(target_os = "linux") { reserved } else { vec![] },
     })
-}
-
-/// Like [`reserve_addresses`] without the reservation: the addresses were free a moment ago, and
-/// any process can bind them.
-///
-/// # Errors
-/// If too few ports are free.
-#[deprecated(
-    note = "use `reserve_addresses`, which keeps other callers from getting the same addresses"
-)]
-pub fn free_addresses(count: usize) -> io::Result<Vec<SocketAddr>> {
-    Ok(reserve_addresses(count)?.to_vec())
 }
 
 /// A socket that is bound and never listens. Linux lets a listener bind the same port if both

@@ -16,7 +16,7 @@ pub(crate) fn owner_only() -> OpenOptions {
 
 /// An exclusive lock on a file, held until this is dropped.
 #[derive(Debug)]
-pub struct FileLock(File);
+pub(crate) struct FileLock(File);
 
 impl FileLock {
     /// Creates the file, with mode 0600 on Unix, and locks it. Returns `None` if it is locked
@@ -24,7 +24,7 @@ impl FileLock {
     ///
     /// # Errors
     /// If the file cannot be created, or its file system has no locks.
-    pub fn acquire(path: &Path) -> io::Result<Option<FileLock>> {
+    pub(crate) fn acquire(path: &Path) -> io::Result<Option<FileLock>> {
         let file = owner_only().write(true).create(true).truncate(true).open(path)?;
         match file.try_lock() {
             Ok(()) => Ok(Some(FileLock(file))),

@@ -48,6 +48,8 @@ pub enum Why {
         /// Which.
         found: u8,
     },
+    /// It runs a release before 0.1.7.
+    EarlierRelease,
     /// It belongs to another cluster.
     Cluster {
         /// The cluster of this process.
@@ -118,6 +120,10 @@ impl fmt::Display for Refused {
             Why::Version { found } => write!(
                 f,
                 "speaks another version of the protocol: expected {VERSION}, found {found}"
+            ),
+            Why::EarlierRelease => f.write_str(
+                "runs a release before 0.1.7: upgrade the cluster to 0.1.7 first, or stop all \
+                 processes and start them with this release",
             ),
             Why::Cluster { expected, found } => {
                 write!(f, "belongs to another cluster: expected {expected:?}, found {found:?}")
@@ -244,13 +250,13 @@ pub(crate) enum Origin {
     Unknown,
 }
 
-/// The process at the other end of a link. **No stable API.**
+/// The process at the other end of a link.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Remote {
     /// Its id.
     pub process: Pid,
-    /// Tells it from other processes with that id; `None` over UDP and before release 0.1.7.
+    /// Tells it from other processes with that id; `None` over UDP.
     pub run: Option<u64>,
 }
 

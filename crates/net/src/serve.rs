@@ -27,7 +27,6 @@ use heardof_node::{
     Alarm, App, Config, Counters, Engine, InstanceId, Keys, LongLived, Node, Output, Timing,
 };
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -81,88 +80,73 @@ pub trait Service<P: Process>: App<P> {
     /// reason.
     fn refused(&mut self, _refused: &Refused) {}
 
-    /// Whether frames may come from this run of a peer, and go to it. **No stable API.**
-    #[doc(hidden)]
+    /// Whether frames may come from this run of a peer, and go to it.
     fn admits(&self, _remote: Remote) -> bool {
         true
     }
 
-    /// The same for the sender of the next frame. **No stable API.**
-    #[doc(hidden)]
+    /// The same for the sender of the next frame.
     fn admit_sender(&mut self, _now: u64, remote: Remote) -> bool {
         self.admits(remote)
     }
 
-    /// Whether the node may open connections to its peers. **No stable API.**
-    #[doc(hidden)]
+    /// Whether the node may open connections to its peers.
     fn may_call(&self) -> bool {
         true
     }
 
-    /// A client has presented a certificate of the authority, for these DNS names. **No stable API.**
-    #[doc(hidden)]
+    /// A client has presented a certificate of the authority, for these DNS names.
     fn certified(&mut self, client: ClientId, _names: &[String]) {
         self.client(client, FromClient::Vouched);
     }
 
     /// Offers a frame to a further node that the service runs on the same connections. Returns
-    /// whether it is a valid frame for that node. **No stable API.**
-    #[doc(hidden)]
+    /// whether it is a valid frame for that node.
     fn take_frame(&mut self, _now: u64, _from: Pid, _frame: &[u8]) -> bool {
         false
     }
 
-    /// [`Node::poll_transmit`] of both nodes. **No stable API.**
-    #[doc(hidden)]
+    /// [`Node::poll_transmit`] of both nodes.
     fn next_frame(&mut self, node: &mut Node<P>, frame: &mut Vec<u8>) -> Option<Pid> {
         node.poll_transmit(frame)
     }
 
-    /// [`sync`](Service::sync) has returned true at this time. **No stable API.**
-    #[doc(hidden)]
+    /// [`sync`](Service::sync) has returned true at this time.
     fn synced(&mut self, _now: u64) {}
 
-    /// Sees each output of the node before it is recorded. **No stable API.**
-    #[doc(hidden)]
+    /// Sees each output of the node before it is recorded.
     fn observe(&mut self, _output: &Output) {}
 
-    /// Whether the service confirms this durable round itself, later. **No stable API.**
-    #[doc(hidden)]
+    /// Whether the service confirms this durable round itself, later.
     fn delays_durable(&mut self, _now: u64, _instance: InstanceId, _round: u64) -> bool {
         false
     }
 
-    /// Whether the node's file waits for room after this turn. **No stable API.**
-    #[doc(hidden)]
+    /// Whether the node's file waits for room after this turn.
     fn set_disk_full(&mut self, _is_full: bool) {}
 
-    /// Called last in each turn. False: the node ends at once. **No stable API.**
-    #[doc(hidden)]
+    /// Called last in each turn. False: the node ends at once.
     fn end_turn(&mut self, _node: &mut Node<P>) -> bool {
         true
     }
 
-    /// See [`turn::Service::sleep`]. **No stable API.**
-    #[doc(hidden)]
+    /// See [`turn::Service::sleep`].
     fn sleep_for(&self, idle: Duration) -> Duration {
         turn::bounded_sleep(idle.min(self.patience()))
     }
 
-    /// [`turn::Service::note_turn`] for the node that orders. **No stable API.**
-    #[doc(hidden)]
+    /// [`turn::Service::note_turn`] for the node that orders.
     fn note_turn(&mut self, node: &mut Node<P>, times: TurnTimes) -> bool {
         node.meter().note_turn(times)
     }
 
-    /// The lock file on the disk of [`sync`](Service::sync), for probes. **No stable API.**
-    #[doc(hidden)]
+    /// The lock file on the disk of [`sync`](Service::sync), for probes.
     fn lock_file(&self) -> Option<PathBuf> {
         None
     }
 }
 
-/// A node and its service, as [`turn::serve`] runs them on any platform. **No stable API.**
-#[doc(hidden)]
+/// A node and its service, as [`turn::serve`] runs them on any platform.
 pub struct Serving<'a, P: Process, S> {
     /// The node.
     pub node: Node<P>,
@@ -300,11 +284,9 @@ pub struct Extensions {
     pub packs_bodies: bool,
     /// The state does not grow with the rounds, so the node's file is compacted while it is short.
     pub keeps_file_short: bool,
-    /// The signing keys of a simulated process, in place of the files. **No stable API.**
-    #[doc(hidden)]
+    /// The signing keys of a simulated process, in place of the files.
     pub keys: Option<Arc<dyn Keys>>,
-    /// The [run](Remote::run) as which the node introduces itself. **No stable API.**
-    #[doc(hidden)]
+    /// The [run](Remote::run) as which the node introduces itself.
     pub run: Option<u64>,
 }
 
@@ -315,9 +297,6 @@ pub struct ServeOptions {
     pub fingerprint: u64,
     /// The folder for the durable state. With `None` the process must not be restarted.
     pub storage: Option<PathBuf>,
-    /// The address for clients, if any. With [`TransportKind::Tls`](crate::TransportKind) they use
-    /// TLS too, but need no certificate.
-    pub clients: Option<SocketAddr>,
     /// How long to wait for the last peers before the first round, once some are there.
     pub gather: Duration,
     /// How long to wait in a round that others have left for messages that may still come; `None`:
@@ -341,7 +320,6 @@ impl ServeOptions {
         ServeOptions {
             fingerprint,
             storage: None,
-            clients: None,
             gather: Duration::from_secs(1),
             grace: None,
             linger: Duration::ZERO,
@@ -380,14 +358,13 @@ pub fn serve<P: Process>(
     options: &ServeOptions,
     service: &mut impl Service<P>,
 ) -> Result<Served, NetError> {
-    let clients = options.clients.map(Address::from);
     Scheduler::block_on(async |scheduler| {
-        serve_on(&scheduler, cluster, me, (options, clients.as_ref()), service).await
+        serve_on(&scheduler, cluster, me, (options, None), service).await
     })
 }
 
-/// The same on a thread that may be [shared](crate::SharedThread), and with any kind of address
-/// instead of [`ServeOptions::clients`].
+/// The same on a thread that may be [shared](crate::SharedThread), and with an address for
+/// clients. With [TLS](crate::TransportKind::Tls) they use TLS too, but need no certificate.
 ///
 /// # Errors
 /// As for [`serve`].
@@ -493,7 +470,7 @@ fn open<P: Process>(
     let mut setup = Setup::new(cluster, me, options, service)?;
     let storage = options.storage.as_deref();
     let (mut host, entries) =
-        Host::open_with(cluster, &setup.identity, storage, setup.seed(), setup.truncation())?;
+        Host::open(cluster, &setup.identity, storage, setup.seed(), setup.truncation())?;
     // After a harmless edit of the algorithm, the node keeps the fingerprint of its file.
     setup.identity = host.identity.clone();
     host.disk.iter_mut().for_each(|disk| setup.configure_disk::<P>(disk));
@@ -511,8 +488,7 @@ fn open<P: Process>(
     Ok((host, node))
 }
 
-/// Makes the node of a service, whatever its transport, clock and disk. **No stable API.**
-#[doc(hidden)]
+/// Makes the node of a service, whatever its transport, clock and disk.
 pub struct Setup<'a> {
     cluster: &'a Cluster,
     options: &'a ServeOptions,
@@ -569,7 +545,7 @@ impl<'a> Setup<'a> {
     }
 
     /// What packs the records in the node's file. A journal is not packed.
-    pub fn packer<P: Process>(&self) -> Option<Packer> {
+    pub(crate) fn packer<P: Process>(&self) -> Option<Packer> {
         let has_records = self.extensions.long_lived.is_none();
         (self.packs_bodies() && has_records).then(|| Packer::new::<P>(crate::sha256))
     }

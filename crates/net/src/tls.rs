@@ -34,8 +34,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 use watch::{Contents, Watch};
+use x509_parser::prelude::{ASN1Time, X509Certificate, parse_x509_certificate};
 
 /// The certificate of the authority, in the folder of the cluster's certificates.
 pub const AUTHORITY: &str = "ca.pem";
@@ -55,7 +55,7 @@ pub fn certificate_name(cluster: &Cluster, process: Pid) -> String {
 }
 
 /// Where certificate and key of a process are.
-pub fn certificate_files(cluster: &Cluster, process: Pid) -> (PathBuf, PathBuf) {
+pub(crate) fn certificate_files(cluster: &Cluster, process: Pid) -> (PathBuf, PathBuf) {
     files_of(&cluster.certificates, &certificate_name(cluster, process))
 }
 
@@ -361,26 +361,28 @@ impl Credentials {
         }
     }
 
-    /// The verifier names the bounds of the first certificate of the chain for which it refuses a
-    /// time.
+    /// It ends with the first certificate on the path to the authority that expires. The file may
+    /// have others, such as an intermediate that was renewed.
     fn validity(&self) -> Option<Validity> {
-        let verifier = WebPkiClientVerifier::builder_with_provider(self.roots.clone(), provider());
-        let verifier = verifier.build().ok()?;
-        let bound = |seconds| {
-            let time = UnixTime::since_unix_epoch(Duration::from_secs(seconds));
-            match verifier.verify_client_cert(&self.chain[0], &self.chain[1..], time) {
-                Err(rustls::Error::InvalidCertificate(
-                    CertificateError::NotValidYetContext { not_before: bound, .. }
-                    | CertificateError::ExpiredContext { not_after: bound, .. },
-                )) => Some(bound.as_secs()),
-                _ => None,
-            }
-        };
+        let chain = self.chain.iter().map(|der| Some(parse_x509_certificate(der).ok()?.1));
+        let chain = chain.collect::<Option<Vec<_>>>()?;
+        let (own, intermediates) = chain.split_first()?;
 
-        // Each further bound is that of an intermediate which ends earlier.
-        let earlier = |end: &u64| bound(*end).filter(|earlier| earlier < end);
-        let not_after = std::iter::successors(bound(u64::MAX), earlier).last()?;
-        Some(Validity { not_before: bound(0).unwrap_or(0), not_after })
+        let issuer = |certificate: &&X509Certificate<'_>| {
+            // A trust anchor has its name without the enclosing tag and length.
+            let name = certificate.issuer().as_raw();
+            let is_root = self.roots.roots.iter().any(|root| name.ends_with(&root.subject));
+            let candidates = intermediates.iter().filter(|it| it.subject().as_raw() == name);
+            candidates.max_by_key(|it| it.validity().not_after).filter(|_| !is_root)
+        };
+        let path = std::iter::successors(Some(own), issuer).take(chain.len());
+        let not_after = path.map(|certificate| certificate.validity().not_after).min()?;
+
+        let seconds = |time: ASN1Time| u64::try_from(time.timestamp()).unwrap_or(0);
+        Some(Validity {
+            not_before: seconds(own.validity().not_before),
+            not_after: seconds(not_after),
+        })
     }
 
     fn read(authority: &Path, certificate: &Path, key: &Path) -> Result<Credentials, NetError> {
@@ -463,16 +465,7 @@ fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, NetError> {
 /// The text of a PEM file, without a byte-order mark.
 pub(crate) fn read_pem(path: &Path) -> Result<Vec<u8>, NetError> {
     let bytes = fs::read(path).map_err(|error| NetError::File { path: path.into(), error })?;
-    if matches!(
-        bytes[..],
-        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [b'-' | b'p', 0, ..] | [0, b'-' | b'p', ..]
-    ) {
-        return Err(NetError::Certificate {
-            path: path.into(),
-            why: "expected PEM in ASCII or UTF-8, found UTF-16".into(),
-        });
-    }
-    Ok(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).to_vec())
+    Ok(encoding_rs::UTF_8.decode(&bytes).0.into_owned().into_bytes())
 }
 
 pub(crate) fn unreadable(path: &Path, error: pem::Error, expected: &str) -> NetError {

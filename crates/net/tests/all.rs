@@ -6,6 +6,7 @@ mod cluster_files;
 #[path = "../../../fuzz/src/frames.rs"]
 mod frames;
 mod fuzzed;
+mod garbage;
 #[path = "../../../fuzz/src/logs.rs"]
 mod logs;
 mod refused;

@@ -4,7 +4,7 @@ use heardof_algorithms::LastVoting;
 use heardof_algorithms::flood_min::Crashes;
 use heardof_algorithms::last_voting::Leader;
 use heardof_core::{Datum, Pid, Value};
-use heardof_net::{Cluster, Options, Recovery, TransportKind, cluster::duration, run};
+use heardof_net::{Cluster, Options, Recovery, TransportKind, run};
 use std::time::Duration;
 
 const GOOD: &str = r#"
@@ -49,18 +49,24 @@ fn a_good_file_is_read() {
 
 #[test]
 fn durations_have_units() {
+    let duration = |text| {
+        let cluster = Cluster::parse("c.toml", &GOOD.replace("20ms", text));
+        cluster.ok().map(|cluster| cluster.round_timeout)
+    };
     let ms = Duration::from_millis;
     let good = [
         ("50ms", ms(50)),
         ("2s", ms(2000)),
         ("1m", ms(60_000)),
         ("7 us", Duration::from_micros(7)),
+        ("7µs", Duration::from_micros(7)),
+        ("1.5s", ms(1500)),
         ("9ns", Duration::from_nanos(9)),
     ];
     for (text, expected) in good {
         assert_eq!(duration(text), Some(expected), "{text}");
     }
-    for text in ["", "50", "ms", "-1ms", "1.5s", "5h", "99999999999999999999s"] {
+    for text in ["", "50", "ms", "-1ms", "5h", "99999999999999999999s"] {
         assert_eq!(duration(text), None, "{text}");
     }
 }

@@ -5,12 +5,12 @@
 //! `HEARDOF_GARBAGE=1000000 cargo test --release -p heardof-net garbage_over_udp --
 //! --include-ignored --nocapture`.
 
+use crate::garbage::{Garbage, throw};
 use crate::support::with_enough_time;
 use heardof_algorithms::{BenOr, LastVoting, OneThirdRule};
 use heardof_core::spec::Specified;
 use heardof_core::trace::{Trace, fingerprint, replay};
 use heardof_core::{Datum, Pid};
-use heardof_net::garbage::{Garbage, throw};
 use heardof_net::{
     Cluster, Ending, NetError, Options, Outcome, TransportKind, frame_header, reserve_addresses,
     run,

@@ -40,8 +40,7 @@ pub trait App<P: Process> {
     /// [`Node::handle_durable`](crate::Node::handle_durable). Only then does the instance enter
     /// `round`.
     fn keep(&mut self, _instance: InstanceId, _round: u64, _state: &P) {}
-    /// The part of the application that keeps the finished instances. **No stable API.**
-    #[doc(hidden)]
+    /// The part of the application that keeps the finished instances.
     fn keeper(&mut self) -> Option<&mut dyn Keeper> {
         None
     }

@@ -1,5 +1,5 @@
 //! Long texts and byte strings in messages and records, called *bodies*. For example, a block of
-//! 100 KB travels once to each peer, and the votes for it carry its digest. **No stable API.**
+//! 100 KB travels once to each peer, and the votes for it carry its digest.
 //!
 //! Algorithms and signatures see whole values: a message is packed after it was encoded,
 //! and expanded to the same bytes before it is decoded.
@@ -79,7 +79,7 @@ fn key_of(section: &Section<'_>) -> Key {
 
 #[derive(Debug, Default)]
 struct Peer {
-    /// That of its last frame. After a restart it may run an earlier release.
+    /// That of its last frame. After a restart it has no bodies, and says again whether it packs.
     incarnation: Option<u64>,
     reads_packed: bool,
     /// The packed sections that it may ask for, each with the time when it was sent.

@@ -1,4 +1,4 @@
-//! The failure detector of the slots, of algorithms and of runtimes. **No stable API.**
+//! The failure detector of the slots, of algorithms and of runtimes.
 //!
 //! A member that syncs answers nobody, so its silence alone does not tell busy from dead. The
 //! detector compares each member with the fastest majority instead. For example, if p0 and p1 sync

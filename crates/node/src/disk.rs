@@ -1,5 +1,5 @@
 //! The log of a process in a file: `p0.log` in a directory, and beside it `p0.lock`, which a running
-//! process holds. All access goes through a [`FileSystem`]. **No stable API.**
+//! process holds. All access goes through a [`FileSystem`].
 //!
 //! The records of one turn of the loop form one batch: one write and one sync, after which the
 //! waiting instances continue. If the disk is full, the batch is retried and its instances keep
@@ -59,7 +59,9 @@ const BATCH_BYTES: u64 = 64 * 1024 * 1024;
 /// Where the files of a process are.
 #[derive(Clone)]
 pub struct Directory {
+    /// The real or simulated file system.
     pub files: Arc<dyn FileSystem>,
+    /// The data directory in it.
     pub path: PathBuf,
     /// The sizes for compaction and filling are divided by this, so that a simulation reaches them
     /// with few records. It is 1 on a real disk.
@@ -121,7 +123,9 @@ pub struct Disk {
 /// Whether a log that has lost whole batches at its end is noticed. That takes one more file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Truncation {
+    /// The shorter log is used.
     Unnoticed,
+    /// A length mark shows the loss, and the log is refused.
     Refused,
 }
 
@@ -147,7 +151,9 @@ struct Stuck {
 
 /// A disk, and what was on it.
 pub struct Opened {
+    /// The log, ready for appending.
     pub disk: Disk,
+    /// The last entry of each instance.
     pub entries: BTreeMap<InstanceId, Entry>,
 }
 
@@ -265,7 +271,7 @@ impl Disk {
         self.directory.files.remove(&self.path).map_err(fail)
     }
 
-    /// Writes each body of the records once from now on. 0.1.3 refuses a log that has one.
+    /// Writes each body of the records once from now on.
     pub fn set_packer(&mut self, packer: Option<Packer>) {
         self.packer = packer.as_ref().map(Packer::renewed);
     }
@@ -277,6 +283,7 @@ impl Disk {
         self.compact_at = self.directory.next_compaction(MIN_COMPACTED_BYTES_IF_SHORT, self.length);
     }
 
+    /// The file of the log.
     pub fn path(&self) -> &Path {
         &self.path
     }

@@ -11,7 +11,7 @@
 //! of 900 KB at 1 MB/s keeps the leader in its round, and the other follower from an election.
 //!
 //! An announcement lasts only until the next frame should have been confirmed. So a crash ends it
-//! soon, however long the message is. A peer of a release without marks gets everything at once.
+//! soon, however long the message is. A peer that has confirmed no mark gets everything at once.
 
 mod backlog;
 mod gauge;
@@ -42,8 +42,8 @@ const FRAMES_UNTIL_STALL: u64 = 4;
 /// It has stalled at the latest when the narrowest link would have delivered that window and one
 /// frame, in nanoseconds. A lower rate was probably measured during a pause of the peer.
 const MAX_GAP: u64 = 3 * MAX_FRAME as u64 * 1_000_000_000 / ASSUMED_RATE;
-/// After so many nanoseconds without a confirmation, the peer may have returned to an earlier
-/// release. No announcement of a peer lasts longer.
+/// After so many nanoseconds without a confirmation, the backlog of a link is dropped.
+/// No announcement of a peer lasts longer.
 const MAX_SILENCE: u64 = 30_000_000_000;
 
 /// The times of the node, in nanoseconds.
@@ -384,7 +384,7 @@ impl Flow {
         }
     }
 
-    /// The peer has started, perhaps with another release, or has a new connection.
+    /// The peer has started, or has a new connection.
     pub(crate) fn handle_hello(&mut self, times: Times, from: Pid) {
         let oldest = times.now.saturating_sub(STALE.saturating_add(self.slack(times)));
         let link = &mut self.links[from.index()];

@@ -1,5 +1,5 @@
 //! Keeps the ghost fields of a long-lived instance from growing. For example, `abd` notes every
-//! written value for its proof, and a service keeps the last 64. **No stable API.**
+//! written value for its proof, and a service keeps the last 64.
 
 use crate::limits::GHOST_ENTRIES;
 use heardof_core::history::Object;

@@ -137,8 +137,8 @@ impl Guard {
         Ok(())
     }
 
-    /// Notes any other record. Without a roster it is that of an earlier release, which may have
-    /// heard every peer.
+    /// Notes any other record. Without a roster it is from release 0.1.2 or before, which may
+    /// have heard every peer.
     pub(crate) fn recover_other(&mut self) {
         self.signers.note_data();
         if self.enrolment == Enrolment::Provisional {
@@ -194,7 +194,7 @@ impl Guard {
                 (!peer.is_refused()).then_some(sections)
             }
             Some((_, last)) if !heartbeat::is_heartbeat_or_stamp(&last) => {
-                self.admits_earlier_release(from).then_some(sections)
+                self.admits_unguarded(from).then_some(sections)
             }
             Some((_, last)) if !last.payload.is_empty() => {
                 let beat = Heartbeat::decode(from, self.peers.len(), last.payload)?;
@@ -213,8 +213,9 @@ impl Guard {
         accepted.filter(|_| self.is_active())
     }
 
-    /// A frame without a stamp counts until all processes are upgraded.
-    fn admits_earlier_release(&mut self, from: Pid) -> bool {
+    /// A frame without a stamp counts until all processes have taken part with a guard. The
+    /// [faulty member](crate::faulty) of a test has none.
+    fn admits_unguarded(&mut self, from: Pid) -> bool {
         let is_admitted = !self.roster.is_complete();
         let peer = &mut self.peers[from.index()];
         if peer.incarnation.number.is_some() {
@@ -370,9 +371,8 @@ impl Guard {
         if let Standing::Excluded(exclusion) = &self.standing { Some(exclusion) } else { None }
     }
 
-    /// Begins a heartbeat interval. Returns the peers of an earlier release, which show that they
-    /// are up only by answering a hello.
-    pub(crate) fn tick(&mut self, now: u64, is_admitted: bool) -> Vec<Pid> {
+    /// Begins a heartbeat interval.
+    pub(crate) fn tick(&mut self, now: u64, is_admitted: bool) {
         self.tick_at = now.saturating_add(HEARTBEAT_INTERVAL);
         self.ticks = self.ticks.saturating_add(is_admitted.into());
         for peer in &mut self.peers {
@@ -386,7 +386,6 @@ impl Guard {
         if self.ticks > MISSED_HEARTBEATS {
             self.report_peers();
         }
-        self.those(&|peer| is_admitted && peer.incarnation.number.is_none() && !peer.is_refused())
     }
 
     fn report_peers(&mut self) {

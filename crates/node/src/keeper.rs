@@ -1,6 +1,5 @@
 //! An application that keeps the finished instances in the place of its node. For example, the node
-//! passes a straggler's message to the keeper, which answers with a decision from its disk. **No
-//! stable API.**
+//! passes a straggler's message to the keeper, which answers with a decision from its disk.
 //!
 //! [`Node::hand_over_finished`](crate::Node::hand_over_finished) turns this on.
 

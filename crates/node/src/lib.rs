@@ -1,5 +1,5 @@
 //! A node that runs the rounds of an algorithm over an asynchronous network, so that no process can
-//! distinguish the run from lock-step.
+//! distinguish the run from lock-step. This crate is internal, and has no stable API.
 //!
 //! Sans-I/O: frames, expired timers and the time go in through `handle_*`; frames to send, timers
 //! to arm and events come out through `poll_*`. There is no socket, clock, thread or file here, so
@@ -48,23 +48,19 @@ mod admission;
 mod app;
 mod archive;
 mod barrier;
-#[doc(hidden)]
 pub mod bodies;
 mod clock;
 mod config;
 mod coordinators;
 mod counters;
 mod decision;
-#[doc(hidden)]
 pub mod detector;
-#[doc(hidden)]
 pub mod disk;
 mod early;
 mod evidence;
 pub mod faulty;
 mod flow;
 mod gather;
-#[doc(hidden)]
 pub mod ghosts;
 mod guard;
 mod held;
@@ -76,27 +72,21 @@ mod injected_bug;
 pub mod injected_bug;
 mod instance;
 mod journal;
-#[doc(hidden)]
 pub mod keeper;
 mod large;
 pub mod limits;
-#[doc(hidden)]
 pub mod lineage;
 mod links;
 mod long_lived;
-#[doc(hidden)]
 pub mod meter;
 mod monitor;
 mod node;
-#[doc(hidden)]
 pub mod operations;
 mod output;
 mod pacemaker;
 mod pacing;
 mod premature;
-#[doc(hidden)]
 pub mod proof;
-#[doc(hidden)]
 pub mod proposer;
 mod quorums;
 mod resources;
@@ -108,8 +98,6 @@ mod slab;
 mod stalls;
 mod steady;
 pub mod storage;
-mod together;
-#[doc(hidden)]
 pub mod turn;
 mod validation;
 mod wheel;
@@ -120,7 +108,6 @@ pub use config::{Config, ProposeError, RecoverError, StartError, Timing};
 pub use counters::Counters;
 pub use evidence::{Evidence, EvidenceError, Keys, Signature, statement_sort};
 pub use guard::{Exclusion, Health, Notice};
-#[doc(hidden)]
 pub use guard::{KeySupport, Provenance, agreed_stream, claims_append_only};
 pub use hosted::{Engine, Hosted};
 pub use instance::Status;
@@ -129,18 +116,9 @@ pub use monitor::{Monitor, Seen};
 pub use node::Node;
 pub use output::{Alarm, Output};
 pub use proof::{Cause as UnprovedCause, Unproved};
-#[doc(hidden)]
 pub use screen::Judge;
 pub use screen::Validity;
 pub use steady::Steady;
-pub use together::Together;
 
 /// The number of an instance in its cluster.
 pub type InstanceId = u64;
-
-#[cfg(feature = "canaries")]
-#[deprecated(note = "renamed to `injected_bug`")]
-#[doc(hidden)]
-pub mod planted {
-    pub use crate::injected_bug::{Bug, inject as plant, injected as planted};
-}

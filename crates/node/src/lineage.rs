@@ -1,5 +1,5 @@
 //! What tells clusters and their histories apart, for [guarded](crate::Node::guard) nodes and for
-//! the replicated log. For example, the founders `1 2` exclude `3 4`, but not `2 3`. No stable API.
+//! the replicated log. For example, the founders `1 2` exclude `3 4`, but not `2 3`.
 
 use std::fmt;
 use std::num::NonZeroU64;

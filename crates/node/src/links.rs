@@ -47,7 +47,7 @@ pub(crate) enum Lenience {
 /// What is known of the delays of a peer.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Delays {
-    /// The last two to it. `None` until the peer answers, which earlier releases never do.
+    /// The last two to it. `None` until the peer answers.
     round_trips: Option<[u64; 2]>,
     /// The longest one that it has reported.
     reported: u64,

@@ -16,7 +16,6 @@ pub struct LongLived {
     pub(crate) may_sleep: bool,
     /// A call waits for a round trip before it can begin a phase.
     pub(crate) has_barrier: bool,
-    pub(crate) checks_amnesia: bool,
     pub(crate) defers_syncs: bool,
     /// The streams of all processes only grow, and are prefixes of each other.
     pub(crate) is_replicated_log: bool,
@@ -44,8 +43,7 @@ impl LongLived {
             .map_or(LongLived::with(Shortcuts::None), |typed| LongLived::of_typed(&typed))
     }
 
-    /// The same for a typed program. **No stable API.**
-    #[doc(hidden)]
+    /// The same for a typed program.
     pub fn of_typed(typed: &Typed) -> LongLived {
         let assumes = typed.specs.iter().any(|spec| spec.kind == SpecKind::Safety);
         let waits = |wait| typed.rounds.iter().any(|round| typed.constructs(&round.ready, wait));
@@ -75,7 +73,6 @@ impl LongLived {
             rests: true,
             may_sleep: false,
             has_barrier: false,
-            checks_amnesia: false,
             defers_syncs: false,
             is_replicated_log: false,
             has_quorums: false,
@@ -111,12 +108,6 @@ impl LongLived {
     #[must_use]
     pub fn with_deferred_syncs(self) -> LongLived {
         LongLived { defers_syncs: true, ..self }
-    }
-
-    /// See [`Node::check_amnesia`](crate::Node::check_amnesia).
-    #[must_use]
-    pub fn with_amnesia_check(self) -> LongLived {
-        LongLived { checks_amnesia: true, ..self }
     }
 }
 

@@ -1,6 +1,6 @@
 //! What a node has measured of its own turns and of its links, whatever its algorithm. For example,
 //! the replicated log reads its time-outs from a [`Meter`], and passes the [`Measurements`] of one
-//! segment to the next. **No stable API.**
+//! segment to the next.
 
 pub use crate::flow::{ASSUMED_RATE, BULK};
 pub use crate::links::NeededTurn;

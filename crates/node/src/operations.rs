@@ -1,4 +1,4 @@
-//! The calls of clients to a `Linearizable` algorithm at one process. **No stable API.**
+//! The calls of clients to a `Linearizable` algorithm at one process.
 //!
 //! ```text
 //!   call ─► question ─► floor ─► read ─┬─► pending ─┬─► answer ─► at a majority ─► Answered

@@ -1,5 +1,5 @@
 //! Proof records: `prove` writes one, and a service compares it with the algorithm that it links.
-//! They guard against mistakes, not against forgery. **No stable API.**
+//! They guard against mistakes, not against forgery.
 //!
 //! For example, a record of `Raft<u64>` covers `Raft<Batches>`, but not after an edit of a round or
 //! of the specification.
@@ -193,7 +193,6 @@ pub fn check(
 impl Unproved {
     /// Why a service does not start, unless it allows experiments. `None` without a record, so that
     /// programs from before the records keep working.
-    #[doc(hidden)]
     pub fn refusal(&self) -> Option<String> {
         (self.cause != Cause::NoRecord)
             .then(|| format!("{self}; for an experiment, set `Builder::allow_unproved`"))

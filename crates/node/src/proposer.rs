@@ -1,5 +1,5 @@
 //! When the driver of a long-lived node offers a request, retries it, and reports what was
-//! committed. **No stable API.**
+//! committed.
 //!
 //! ```text
 //!   propose ─► announced ─► unread ─► read ─┬─► retry due ─► propose ..

@@ -36,8 +36,7 @@ impl From<bool> for Validity {
     }
 }
 
-/// Judges a proposal for an instance. **No stable API.**
-#[doc(hidden)]
+/// Judges a proposal for an instance.
 pub type Judge<V> = Arc<dyn Fn(InstanceId, &V) -> Validity + Send + Sync + RefUnwindSafe>;
 
 /// Calls [`Value::visit`] on something.

@@ -1,4 +1,4 @@
-//! The order of one turn of a process, on sockets and in virtual time. **No stable API.**
+//! The order of one turn of a process, on sockets and in virtual time.
 //!
 //! ```text
 //!   ┌─► frames, timers, clients ─► advance ─► answer ─► record ─► send ─► sync ─► confirm ─┬─► wait ─┐

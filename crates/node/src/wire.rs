@@ -474,10 +474,6 @@ pub fn crc32(bytes: &[u8]) -> u32 {
     crc32fast::hash(bytes)
 }
 
-#[deprecated(note = "renamed to `SectionKind`")]
-#[doc(hidden)]
-pub use SectionKind as Kind;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -28,4 +28,3 @@ mod support;
 #[path = "support/timed.rs"]
 mod timed;
 mod timely;
-mod together;

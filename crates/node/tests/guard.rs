@@ -29,7 +29,7 @@ struct Machine {
     unsynced: Vec<(u64, u64, Vec<u8>)>,
     notices: Vec<Notice>,
     exclusion: Option<Exclusion>,
-    is_earlier_release: bool,
+    is_unguarded: bool,
     is_deaf: bool,
     is_mute: bool,
     /// It gets only heartbeats, or only other frames.
@@ -69,13 +69,13 @@ impl Cluster {
         cluster
     }
 
-    /// Each process is upgraded at its next start.
-    fn of_earlier_release(seed: u64) -> Cluster {
+    /// The disks have no rosters, like those of 0.1.2. Each process gets a guard at its next start.
+    fn with_unguarded_data(seed: u64) -> Cluster {
         let mut cluster = Cluster::new(seed);
-        cluster.machines.iter_mut().for_each(|machine| machine.is_earlier_release = true);
+        cluster.machines.iter_mut().for_each(|machine| machine.is_unguarded = true);
         (0..3).for_each(|p| cluster.start(p));
         (0..3).for_each(|p| cluster.commit(p, &format!("before {p}")));
-        cluster.machines.iter_mut().for_each(|machine| machine.is_earlier_release = false);
+        cluster.machines.iter_mut().for_each(|machine| machine.is_unguarded = false);
         cluster
     }
 
@@ -117,7 +117,7 @@ impl Cluster {
         if self.checks_amnesia {
             node.check_amnesia();
         }
-        if !machine.is_earlier_release {
+        if !machine.is_unguarded {
             node.guard(seed);
             node.guard_stream(heardof_node::agreed_stream(&TYPED));
         }
@@ -390,7 +390,7 @@ fn a_peer_that_waits_for_its_first_start_makes_no_majority() {
 
 #[test]
 fn an_upgraded_process_stores_its_life_before_a_peer_does() {
-    let mut cluster = Cluster::of_earlier_release(0);
+    let mut cluster = Cluster::with_unguarded_data(0);
     (0..3).for_each(|p| cluster.stop(p));
     cluster.frames.clear();
     cluster.start(0);
@@ -408,18 +408,6 @@ fn an_upgraded_process_stores_its_life_before_a_peer_does() {
     cluster.machines[2].is_deaf = false;
     cluster.start(2);
     cluster.commit(2, "after");
-}
-
-#[test]
-fn the_first_step_of_an_upgrade_can_be_undone() {
-    for seed in 0..2 {
-        let mut cluster = Cluster::of_earlier_release(seed);
-        for (step, is_earlier_release) in [false, true, false].into_iter().enumerate() {
-            cluster.machines[1].is_earlier_release = is_earlier_release;
-            cluster.start(1);
-            cluster.commit(1, &format!("step {step}"));
-        }
-    }
 }
 
 #[test]
@@ -443,21 +431,19 @@ fn health_follows_dead_and_deaf_peers_and_full_disks() {
 }
 
 #[test]
-fn a_rolling_upgrade_gives_the_cluster_an_identity() {
+fn an_unguarded_peer_counts_until_the_cluster_has_an_identity() {
     let mut cluster = Cluster::new(0);
-    cluster.machines.iter_mut().for_each(|machine| machine.is_earlier_release = true);
+    cluster.machines.iter_mut().for_each(|machine| machine.is_unguarded = true);
     (0..3).for_each(|p| cluster.start(p));
     cluster.commit(0, "before");
     for p in 0..3 {
-        cluster.machines[p].is_earlier_release = false;
+        cluster.machines[p].is_unguarded = false;
         cluster.start(p);
         (0..3).for_each(|q| cluster.commit(q, &format!("{p} {q}")));
-        cluster.pass(DETECTION);
-        assert_eq!(cluster.machines[0].notices, []);
     }
     cluster.await_identity();
 
-    cluster.machines[2].is_earlier_release = true;
+    cluster.machines[2].is_unguarded = true;
     cluster.start(2);
     cluster.expect(0, &Notice::EarlierRelease(Pid::new(2)));
 }
@@ -473,8 +459,11 @@ fn the_problem_of_a_replicated_log_makes_its_stream_a_history() {
 
 /// Crashes and upgrades from the first start on, with honest disks.
 fn storm(seed: u64) {
-    let mut cluster =
-        if seed.is_multiple_of(3) { Cluster::of_earlier_release(seed) } else { Cluster::new(seed) };
+    let mut cluster = if seed.is_multiple_of(3) {
+        Cluster::with_unguarded_data(seed)
+    } else {
+        Cluster::new(seed)
+    };
 
     let longest_pause = 2 << cluster.below(7);
     for event in 0..40 {

@@ -11,6 +11,8 @@ use heardof_node::wire::{self, Header, Section, SectionKind};
 use heardof_node::{
     App, Config, InstanceId, Join, NoApp, Node, Output, ProposeError, Status, Timing,
 };
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::collections::BTreeMap;
 
 type Paxos = LastVoting<(u64, u64)>;
@@ -487,11 +489,8 @@ fn bytes_of_any_kind_do_nothing() {
     let mut t = Trio::new(|_| ());
     t.apps[0].joins = true;
     (0..3).for_each(|k| t.propose(k, 1));
-    let mut bits = 1u64;
-    let mut random = move |below: u64| {
-        bits = bits.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (bits >> 33) % below
-    };
+    let mut generator = SplitMix64::seed_from_u64(1);
+    let mut random = move |below: u64| generator.next_u64() % below;
     for _ in 0..20_000 {
         // Sections that are no sections, under a good header and a good checksum.
         let bytes: Vec<u8> = (0..random(80))

@@ -13,6 +13,8 @@ use heardof_node::storage::{self, Entry, Owner};
 use heardof_node::{
     App, Config, InstanceId, Join, NoApp, Node, Output, RecoverError, Status, Timing,
 };
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::collections::VecDeque;
 
 const MS: u64 = 1_000_000;
@@ -68,7 +70,7 @@ struct Cluster<P: Process> {
     parameters: P::Parameters,
     inputs: Vec<P::Input>,
     now: u64,
-    bits: u64,
+    generator: SplitMix64,
 }
 
 impl<P: Specified> Cluster<P> {
@@ -97,18 +99,14 @@ impl<P: Specified> Cluster<P> {
             parameters,
             inputs: inputs.to_vec(),
             now: 0,
-            bits: seed,
+            generator: SplitMix64::seed_from_u64(seed),
         };
         (0..n).for_each(|k| cluster.start(k));
         cluster
     }
 
     fn random(&mut self, below: usize) -> usize {
-        self.bits = self
-            .bits
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(1_442_695_040_888_963_407);
-        (self.bits >> 33) as usize % below
+        self.generator.next_u64() as usize % below
     }
 
     fn start(&mut self, k: usize) {

@@ -8,6 +8,8 @@ use heardof_core::value::{digest_bytes, encoded};
 use heardof_node::limits::*;
 use heardof_node::wire::{self, Header, Section, SectionKind};
 use heardof_node::{Alarm, Config, InstanceId, NoApp, Node, Output, ProposeError, Status, Timing};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 
 const MS: u64 = 1_000_000;
 const N: usize = 4;
@@ -532,13 +534,8 @@ fn early_messages_are_bounded() {
 #[test]
 fn frames_of_any_content_leave_the_node_running() {
     for seed in 0..20u64 {
-        let mut bits = seed;
-        let mut random = move |below: u64| {
-            bits = bits
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(1_442_695_040_888_963_407);
-            (bits >> 33) % below
-        };
+        let mut generator = SplitMix64::seed_from_u64(seed);
+        let mut random = move |below: u64| generator.next_u64() % below;
         let mut b = Bench::new(["", "blocks", "syncs", "silent"][seed as usize % 4], 0);
         for _ in 0..2000 {
             b.now += random(3 * MS);

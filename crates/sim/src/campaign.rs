@@ -8,7 +8,7 @@ use crate::coverage::Coverage;
 use crate::faults::{FaultKind, Fired};
 use crate::oracle::{Bound, Findings, Oracle};
 use crate::plan::{Plan, Swarm};
-use crate::run::{Defect, Outcome, run_with};
+use crate::run::{Defect, Outcome, run};
 use heardof_core::process::Faults;
 use heardof_core::program::InForce;
 use heardof_core::spec::Specified;
@@ -86,7 +86,7 @@ fn judged_with_coverage<P: Specified>(
 ) -> (Judged, Coverage) {
     let task = choices.task(&plan);
     let setup = choices.setup(&plan);
-    let (mut outcome, mut coverage) = run_with(&plan, &task, &setup, oracle);
+    let (mut outcome, mut coverage) = run(&plan, &task, &setup, oracle);
     let progress = choices.progress.as_ref();
     let defect = progress
         .and_then(|test| test.judge(&plan, &task, &setup, oracle, (&mut outcome, &mut coverage)));
@@ -331,19 +331,9 @@ fn judging<P: Specified>(choices: &Choices<P>) -> Judging<'_> {
 }
 
 /// Runs seeds on several threads; the result does not depend on their number. Before each run,
-/// `going` gets the number of runs so far and returns whether to continue.
+/// `going` gets the number of runs so far and returns whether to continue. Also returns how much
+/// the runs have tested.
 pub fn campaign<P: Specified>(
-    swarm: &Swarm,
-    choices: &Choices<P>,
-    seeds: std::ops::Range<u64>,
-    threads: usize,
-    going: &(dyn Fn(u64) -> bool + Sync),
-) -> Tally {
-    campaign_with_coverage(swarm, choices, seeds, threads, going).0
-}
-
-/// As [`campaign`], and also returns how much the runs have tested.
-pub fn campaign_with_coverage<P: Specified>(
     swarm: &Swarm,
     choices: &Choices<P>,
     seeds: std::ops::Range<u64>,

@@ -1,27 +1,26 @@
 //! Any number of independent pseudo-random sequences from one seed.
 
-/// A pseudo-random sequence (SplitMix64). It depends only on its seed and name, so switching one
-/// fault off changes no other.
+use heardof_core::context::Coin;
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
+
+/// A pseudo-random sequence. It depends only on its seed and name, so switching one fault off
+/// changes no other.
 #[derive(Clone, Debug)]
-pub struct Chance(u64);
+pub struct Chance(SplitMix64);
 
+/// The odd constant that [`Coin::scramble`] adds before it mixes. It also spreads small names.
 const GAMMA: u64 = 0x9e37_79b9_7f4a_7c15;
-
-fn mix(z: u64) -> u64 {
-    let z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    z ^ (z >> 31)
-}
 
 impl Chance {
     /// The sequence with this name.
     pub fn of(seed: u64, name: u64) -> Chance {
-        Chance(mix(mix(seed.wrapping_add(GAMMA)) ^ name.wrapping_mul(GAMMA)))
+        let named = Coin::scramble(seed) ^ name.wrapping_mul(GAMMA);
+        Chance(SplitMix64::seed_from_u64(Coin::scramble(named.wrapping_sub(GAMMA))))
     }
     /// 64 bits.
     pub fn bits(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(GAMMA);
-        mix(self.0)
+        self.0.next_u64()
     }
     /// One of `0..bound`; 0 if there is none.
     pub fn below(&mut self, bound: u64) -> u64 {

@@ -89,7 +89,7 @@ impl fmt::Display for Condition {
     }
 }
 
-/// How many of `n` members a log needs for progress. **No stable API.**
+/// How many of `n` members a log needs for progress.
 pub fn quorum(faults: Faults, n: usize) -> usize {
     match faults {
         Faults::Byzantine { at_most: f @ 1.. } => n.saturating_sub(f),
@@ -98,7 +98,7 @@ pub fn quorum(faults: Faults, n: usize) -> usize {
 }
 
 /// The links and disks of one run; times are in nanoseconds. The default adds no delay and loses
-/// nothing. **No stable API.**
+/// nothing.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Lasting {
     pub(crate) condition: Option<Condition>,

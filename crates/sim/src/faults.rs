@@ -341,14 +341,6 @@ pub fn windows(weather: &FaultPlan, seed: u64, n: usize, end: u64) -> Vec<Window
     windows
 }
 
-#[deprecated(note = "renamed to `FaultKind`")]
-#[doc(hidden)]
-pub use FaultKind as Kind;
-
-#[deprecated(note = "renamed to `FaultPlan`")]
-#[doc(hidden)]
-pub use FaultPlan as Weather;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,5 +1,5 @@
 //! The calls and answers that the clients of a `Linearizable` algorithm see, in the order of real
-//! time. `heardof-linear` judges them, and knows nothing of rounds. **No stable API.**
+//! time. `heardof-linear` judges them, and knows nothing of rounds.
 //!
 //! Example: `Write(1)` is answered, and then `Read` is called and returns 0.
 
@@ -7,7 +7,7 @@ use heardof_core::history::Object;
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
 use heardof_lean::SortedMap;
-use heardof_linear::{Operation, broken_within};
+use heardof_linear::{Operation, Search};
 use std::cell::RefCell;
 
 /// The limit of one search, for each call.
@@ -125,7 +125,7 @@ impl ClientHistory {
         }));
 
         let limit = MAX_STEPS_PER_CALL * self.calls.len() as u64;
-        broken_within(&history, limit).ok().map(|broken| broken.is_none())
+        Search::new(history.iter().collect()).advance(limit)
     }
 }
 

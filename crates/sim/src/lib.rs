@@ -1,4 +1,5 @@
-//! Deterministic simulation: the real node and wire format, virtual time, one seed.
+//! Deterministic simulation: the real node and wire format, virtual time, one seed. This crate is
+//! internal, and has no stable API.
 //!
 //! ```text
 //!     seed ──► Plan ──► World: nodes, network, clocks, processes, each with its faults ──► recordings ──► Oracle ──► verdict
@@ -56,8 +57,7 @@ mod log_output;
 mod machine;
 mod network;
 pub mod oracle;
-pub mod plan;
-#[doc(hidden)]
+mod plan;
 pub mod platform;
 mod requests;
 mod rotation;
@@ -69,26 +69,13 @@ mod traces;
 mod workload;
 
 pub use adversary::Liars;
-pub use campaign::{
-    Choices, Failure, Judged, Tally, What, campaign, campaign_with_coverage, judged, shrink,
-};
+pub use campaign::{Choices, Failure, Judged, Tally, What, campaign, judged, shrink};
 pub use chance::Chance;
 pub use conditions::Condition;
-#[doc(hidden)]
 pub use conditions::{Lasting, quorum};
 pub use coverage::{Coverage, EarlyReady, Finding, ProgressCoverage};
 pub use faults::{FaultKind, FaultPlan};
-#[doc(hidden)]
 pub use history::{ClientHistory, Judgement};
-#[doc(hidden)]
 pub use log_output::LogOutput;
 pub use plan::{Plan, Swarm};
-pub use traces::{traces, traces_with_forgeries};
-
-#[deprecated(note = "renamed to `FaultKind`")]
-#[doc(hidden)]
-pub use FaultKind as Kind;
-
-#[deprecated(note = "renamed to `FaultPlan`")]
-#[doc(hidden)]
-pub use FaultPlan as Weather;
+pub use traces::traces;

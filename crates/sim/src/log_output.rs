@@ -14,7 +14,7 @@ use std::sync::Arc;
 /// entries may also contain.
 const FIRST_NUMBER: u64 = 10_000;
 
-/// The output of a long-lived algorithm that is a `Vec` with its requests. **No stable API.**
+/// The output of a long-lived algorithm that is a `Vec` with its requests.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct LogOutput {

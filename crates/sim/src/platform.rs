@@ -1,5 +1,5 @@
 //! What an operating system provides, in virtual time, for the simulations of the replicated log
-//! and of the runtime. **No stable API.**
+//! and of the runtime.
 //!
 //! For example, a [`Network`] with the [`Limits`] of a narrow link delays a frame until the bytes
 //! before it have left.

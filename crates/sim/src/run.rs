@@ -21,7 +21,7 @@ use crate::chance::Chance;
 use crate::coverage::Coverage;
 use crate::faults::{FaultKind, Fired, MS, Window, windows};
 use crate::faulty;
-use crate::liveness::{endless, obliged, promises_outputs};
+use crate::liveness::{endless, obliged};
 use crate::machine::{Back, Crash, Life, Machine, Member, config, member};
 use crate::network::Network;
 use crate::oracle::{Case, Findings, Forged, Oracle, Recording};
@@ -30,7 +30,6 @@ use crate::told;
 use heardof_core::history::Object;
 use heardof_core::process::{Faults, Rounds};
 use heardof_core::spec::Specified;
-use heardof_core::typed::Typed;
 use heardof_core::{Pid, Process};
 use heardof_node::faulty::Lie;
 use heardof_node::{Alarm, Config, InstanceId, LongLived};
@@ -128,28 +127,8 @@ pub(crate) struct Setup<'a, P: Process> {
     pub(crate) object: Option<Arc<Object>>,
 }
 
-impl<P: Process> Setup<'_, P> {
-    fn without_requests(promises_outputs: bool) -> Self {
-        Setup {
-            passes_on: true,
-            rotation: Rotation::Nowhere,
-            promises_outputs,
-            long_lived: None,
-            rounds: 0,
-            requests: &[],
-            liars: Liars::default(),
-            object: None,
-        }
-    }
-}
-
-/// Runs a plan with instances that decide once, without requests and without lies.
-/// [`judged`](crate::judged) runs any algorithm.
-pub fn run<P: Specified>(plan: &Plan, task: &Task<P>, oracle: &Oracle<P>) -> Outcome {
-    run_with(plan, task, &Setup::without_requests(oracle.promises_outputs), oracle).0
-}
-
-pub(crate) fn run_with<P: Specified>(
+/// Runs a plan, and examines each instance.
+pub(crate) fn run<P: Specified>(
     plan: &Plan,
     task: &Task<P>,
     setup: &Setup<'_, P>,
@@ -187,19 +166,9 @@ pub(crate) fn run_with<P: Specified>(
     (Outcome { told, ..outcome }, coverage)
 }
 
-/// Runs a plan as [`run`] does. Returns each process's recording of one instance, and whether it
-/// survived.
-pub fn recordings<P: Specified>(
-    plan: &Plan,
-    task: &Task<P>,
-    instance: usize,
-) -> (Vec<Recording>, Vec<bool>) {
-    let setup = Setup::without_requests(promises_outputs::<P>(Typed::of::<P>().as_ref()));
-    let (recordings, alive, _) = recordings_with(plan, task, &setup, instance);
-    (recordings, alive)
-}
-
-pub(crate) fn recordings_with<P: Specified>(
+/// Runs a plan as [`run`] does. Returns each process's recording of one instance, whether it
+/// survived, and what was forged.
+pub(crate) fn recordings<P: Specified>(
     plan: &Plan,
     task: &Task<P>,
     setup: &Setup<'_, P>,

@@ -4,26 +4,15 @@ use crate::campaign::Choices;
 use crate::machine::FINGERPRINT;
 use crate::oracle::{Forged, Recording};
 use crate::plan::Plan;
-use crate::run::recordings_with;
+use crate::run::recordings;
 use heardof_core::Pid;
 use heardof_core::spec::Specified;
 use heardof_core::trace::{Forgeries, Header, Received, Trace};
 use heardof_node::faulty::Forger;
 
-/// Runs a plan again. Returns each process's trace, and whether it survived. How a trace ends is
-/// not recorded.
+/// Runs a plan again. Returns each process's trace, whether it survived, and the forged and altered
+/// messages that a replay needs. How a trace ends is not recorded. Faulty members have no trace.
 pub fn traces<P: Specified>(
-    plan: &Plan,
-    choices: &Choices<P>,
-    instance: usize,
-) -> (Vec<Trace>, Vec<bool>) {
-    let (traces, alive, _) = traces_with_forgeries(plan, choices, instance);
-    (traces, alive)
-}
-
-/// As [`traces`], with the forged and altered messages that a replay needs. Faulty members have no
-/// trace.
-pub fn traces_with_forgeries<P: Specified>(
     plan: &Plan,
     choices: &Choices<P>,
     instance: usize,
@@ -35,7 +24,7 @@ pub fn traces_with_forgeries<P: Specified>(
             Some(trial) => {
                 (&task.inputs[0], (trial.recordings, trial.outcome.alive, Forged::default()))
             }
-            None => (&task.inputs[instance], recordings_with(plan, &task, &setup, instance)),
+            None => (&task.inputs[instance], recordings(plan, &task, &setup, instance)),
         };
 
     let headers = Pid::all(plan.n).map(|p| {
@@ -81,8 +70,9 @@ mod tests {
         let (mut recovered, mut rounds) = (0, 0);
         for seed in 0..40 {
             let plan = Swarm { sizes: vec![3], ..Swarm::default() }.plan(seed);
-            let judged = run(&plan, &choices.task(&plan), &Oracle::default());
-            let (traces, alive) = traces(&plan, &choices, 7);
+            let (task, setup) = (choices.task(&plan), choices.setup(&plan));
+            let (judged, _) = run(&plan, &task, &setup, &Oracle::default());
+            let (traces, alive, _) = traces(&plan, &choices, 7);
             let replay = replay::<BenOr>(&traces, FINGERPRINT).expect("traces of one run");
             assert_eq!(
                 (replay.mismatches, replay.process_rounds as u64),

@@ -12,7 +12,7 @@ fn replayed<P: Described>() -> usize {
     let swarm = Swarm { slots: 4, sizes: vec![3, 4], ..Swarm::default() };
     let choices = Choices::<P>::all(&swarm.sizes, 2);
     let one = |seed| {
-        let (traces, _) = traces(&swarm.plan(seed), &choices, 2);
+        let (traces, ..) = traces(&swarm.plan(seed), &choices, 2);
         let fingerprint = traces[0].header.fingerprint;
         let found = program::<P>().in_force(|| replay::<TextProcess>(&traces, fingerprint));
         let found = found.unwrap_or_else(|why| panic!("seed {seed}: {why}"));

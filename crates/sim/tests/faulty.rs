@@ -10,9 +10,7 @@ use heardof_core::trace::{Budget, Forgeries, Received, ReplayError, Replayer, Wh
 use heardof_core::{Pid, Process};
 use heardof_node::faulty::Lie;
 use heardof_sim::campaign::byzantine;
-use heardof_sim::{
-    Choices, Coverage, Swarm, Tally, campaign_with_coverage, judged, traces_with_forgeries,
-};
+use heardof_sim::{Choices, Coverage, Swarm, Tally, campaign, judged, traces};
 
 /// Runs of `n` processes whose only faults are lies.
 fn swarm(n: usize) -> Swarm {
@@ -21,7 +19,7 @@ fn swarm(n: usize) -> Swarm {
 
 fn simulated<P: Described>(n: usize, lies: &[Lie]) -> (Tally, Coverage) {
     program::<P>().in_force(|| {
-        campaign_with_coverage(
+        campaign(
             &swarm(n),
             &Choices::<TextProcess>::with_lies(&[n], 3, &[], lies),
             0..6,
@@ -87,7 +85,7 @@ fn replayed<P: Described>(n: usize) -> usize {
         let choices =
             Choices::<TextProcess>::with_lies(&[n], 3, &[], &[Lie::Twins, Lie::Forge, Lie::Alter]);
         let plan = choices.plan(&Swarm { slots: 1, ..swarm(n) }, seed);
-        let (traces, _, forgeries) = traces_with_forgeries(&plan, &choices, 0);
+        let (traces, _, forgeries) = traces(&plan, &choices, 0);
         let replay = |forgeries: &Forgeries| {
             Replayer::new(&machine)
                 .with_claims(Budget::unlimited())

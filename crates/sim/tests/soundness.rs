@@ -25,6 +25,7 @@ fn fails<P: Described>(allowed: &[FaultKind]) -> Vec<What> {
             1,
             &|_| true,
         )
+        .0
     });
     assert!(
         allowed.iter().all(|kind| tally.fired.times(*kind) > 0),
@@ -77,7 +78,7 @@ fn each_process_draws_its_own_ticket() {
 fn a_bound_that_does_not_hold_is_missed() {
     let swarm = Swarm::default();
     let run =
-        || campaign(&swarm, &Choices::<TextProcess>::all(&swarm.sizes, 2), 0..200, 1, &|_| true);
+        || campaign(&swarm, &Choices::<TextProcess>::all(&swarm.sizes, 2), 0..200, 1, &|_| true).0;
     let tally = program::<LastVotingDeafFollowers<u64>>().in_force(run);
     let missed = |(_, failures): &(Plan, Vec<Failure>)| {
         failures.iter().any(|f| f.says.contains("good phases"))

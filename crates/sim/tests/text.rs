@@ -16,7 +16,7 @@ fn simulated<P: Described>(threads: usize) -> Tally {
     let mut swarm = Swarm { slots: 10, ..Swarm::default() };
     let choices = Choices::<P>::all(&swarm.sizes, 3).heeding_text();
     swarm.sizes.retain(|n| choices.of_size.get(n).is_some());
-    campaign(&swarm, &choices, 0..SEEDS, threads, &|_| true)
+    campaign(&swarm, &choices, 0..SEEDS, threads, &|_| true).0
 }
 
 /// Everything that a campaign tells, the logs of its runs above all.

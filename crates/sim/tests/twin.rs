@@ -76,7 +76,7 @@ fn both_of_the_text(
     type P = TextProcess;
     let swarm = Swarm { slots: INSTANCES, sizes: vec![3, 4, 5], ..Swarm::default() };
     let (plan, choices) = (swarm.plan(seed), Choices::<P>::all(&swarm.sizes, 2));
-    let (mut traces, alive) = traces(&plan, &choices, instance);
+    let (mut traces, alive, _) = traces(&plan, &choices, instance);
     changes.iter().for_each(|one| change(&mut traces, told, *one));
     let slow = replay::<P>(&traces, traces[0].header.fingerprint)
         .map_err(|why| TestCaseError::fail(why.to_string()))?;

@@ -1,5 +1,5 @@
 //! Tests Heardof's tools with random algorithms. Where two of them disagree, or one disagrees with
-//! rustc, a tool has a defect.
+//! rustc, a tool has a defect. This crate is internal, and has no stable API.
 //!
 //! The first two campaigns use well-typed sources from the table of operations ([`synthesize`],
 //! `tree`, [`reduce()`]):
@@ -32,9 +32,9 @@ pub mod cases;
 pub mod compiled;
 pub mod composed;
 pub mod diagrams;
-pub mod dice;
+mod dice;
 pub mod features;
-pub mod generate;
+mod generate;
 mod grammar;
 mod mistake;
 mod mutate;

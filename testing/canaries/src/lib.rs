@@ -52,7 +52,7 @@ fn simulate<P: Described>(mut swarm: Swarm, seeds: Range<u64>, threads: usize) -
     let choices =
         Choices::<P>::with_lies(&swarm.sizes, VALUES, &[], Lie::ALL).with_progress(Condition::ALL);
     swarm.sizes.retain(|n| choices.of_size.get(n).is_some());
-    campaign(&swarm, &choices, seeds, threads, &|_| true)
+    campaign(&swarm, &choices, seeds, threads, &|_| true).0
 }
 
 /// Something wrong.

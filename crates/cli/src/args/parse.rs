@@ -57,7 +57,8 @@ pub fn duration(text: &str) -> Result<Duration, String> {
 /// Commands pass times to their child processes in milliseconds, so a fraction of one is refused
 /// instead of rounded.
 fn time(text: &str) -> Option<Duration> {
-    heardof_net::cluster::duration(text)
+    humantime::parse_duration(text)
+        .ok()
         .filter(|time| time.subsec_nanos().is_multiple_of(1_000_000))
 }
 

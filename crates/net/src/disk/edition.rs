@@ -68,7 +68,7 @@ impl Edition {
             Err(error) => return Err(NetError::Storage { process, path, error }),
         };
 
-        Edition::parse(&String::from_utf8_lossy(&bytes)).map(Some).ok_or_else(|| {
+        Edition::parse(&encoding_rs::UTF_8.decode(&bytes).0).map(Some).ok_or_else(|| {
             let error = io::Error::other(format!(
                 "expected the format `{FORMAT}` in UTF-8; restore this file, or delete it and \
                  start with the text of the algorithm that has created the directory"
@@ -78,7 +78,7 @@ impl Edition {
     }
 
     fn parse(text: &str) -> Option<Edition> {
-        let mut lines = text.trim_start_matches('\u{feff}').lines();
+        let mut lines = text.lines();
         lines.next().filter(|line| *line == FORMAT)?;
         let mut number = |key: &str| u64::from_str_radix(lines.next()?.strip_prefix(key)?, 16).ok();
         Some(Edition {

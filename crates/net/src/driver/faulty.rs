@@ -4,6 +4,7 @@
 //! equivocates.
 
 use super::{INSTANCE, Options, config, own_seed};
+use crate::disk::Truncation;
 use crate::host::{Host, Identity};
 use crate::{Cluster, NetError, Recovery, TransportKind, signing_keys};
 use heardof_core::Pid;
@@ -53,7 +54,8 @@ pub fn run_faulty<P: Process>(
     let identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
     let mut without_disk = cluster.clone();
     without_disk.recovery = Some(Recovery::None);
-    let (mut host, _) = Host::open(&without_disk, &identity, None, own_seed(options, me))?;
+    let seed = own_seed(options, me);
+    let (mut host, _) = Host::open(&without_disk, &identity, None, seed, Truncation::Unnoticed)?;
     let start = |config: Config| {
         let mut node = match long_lived {
             Some(settings) => Node::<P>::long_lived(config, *settings),

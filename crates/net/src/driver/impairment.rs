@@ -9,7 +9,6 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 /// The injected delays of one process, and what they hold back. Times are in nanoseconds.
-/// **No stable API.**
 #[derive(Clone, Debug)]
 pub struct Impairment {
     /// By receiver; `None` loses every frame.

@@ -44,8 +44,7 @@ pub struct Session {
     /// It ends when it has completed at least this number of rounds, those before a restart
     /// included.
     pub rounds: Option<u64>,
-    /// The delays that a test injects. **No stable API.**
-    #[doc(hidden)]
+    /// The delays that a test injects.
     pub impairment: Option<Impairment>,
 }
 
@@ -149,7 +148,7 @@ pub fn run_long_lived<P: Specified>(
         None => None,
     };
     let identity = Identity::of::<P>(cluster, me, options.fingerprint)?.with_text(typed.as_ref());
-    let (mut host, entries) = Host::open_with(
+    let (mut host, entries) = Host::open(
         cluster,
         &identity,
         options.storage.as_deref(),

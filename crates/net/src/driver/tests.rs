@@ -55,7 +55,8 @@ fn on_a_disk_that_fails(
     let (me, mut said) = (Pid::new(0), vec![]);
     let identity = Identity::of::<Algorithm>(cluster, me, options.fingerprint).expect("parameters");
     let mut opened =
-        Host::open(cluster, &identity, options.storage.as_deref(), 0).expect("a folder and a port");
+        Host::open(cluster, &identity, options.storage.as_deref(), 0, Truncation::Unnoticed)
+            .expect("a folder and a port");
     Fails::on(opened.0.disk.as_mut().expect("it has a folder"), told);
     let outcome = run_on::<Algorithm>(opened, cluster, me, 4, options, &mut |news| match news {
         Event::DiskFull => said.push("full"),

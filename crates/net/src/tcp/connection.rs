@@ -1,7 +1,7 @@
 //! Reads the frames of one connection. The first one shows who is at its other end: for example, a
 //! call for p1 ends when p2 answers it.
 
-use super::introduction::Opening;
+use super::introduction::{Introduction, Opening};
 use super::{LENGTH, READ};
 use crate::error::would_block;
 use crate::refused::{Losses, Origin, Receiver, Remote, Why};
@@ -154,12 +154,18 @@ impl Connection {
             Err((holder, why)) => return Err(self.refuse(self.with.or(holder), why, losses)),
         };
 
-        let introduction = opening.read(frame);
-        if let Some(theirs) = introduction.filter(|theirs| theirs.is_of_cluster && !self.called) {
-            self.answer(&opening.introduction(process));
-            if theirs.receiver != opening.process() {
-                // Its frames are for another process. The caller reports that.
-                return Err(ErrorKind::ConnectionAborted.into());
+        // The frames of another cluster go to the node, which reports what differs.
+        let introduction = Introduction::read(frame);
+        if opening.is_of_cluster(frame) {
+            let Some(theirs) = introduction else {
+                return Err(self.refuse(Some(process), Why::EarlierRelease, losses));
+            };
+            if !self.called {
+                self.answer(&opening.introduction(process));
+                if theirs.receiver != opening.process() {
+                    // Its frames are for another process. The caller reports that.
+                    return Err(ErrorKind::ConnectionAborted.into());
+                }
             }
         }
 

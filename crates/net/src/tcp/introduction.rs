@@ -5,8 +5,8 @@
 //!   a hello with the greeting    "introduction 1" | receiver u16 | run u64
 //! ```
 //!
-//! Release 0.1.6 takes it for an ordinary hello, and sends none. So it is answered only if the
-//! caller has sent one.
+//! A process of the same cluster that begins with another frame runs a release before 0.1.7, and is
+//! refused.
 
 use heardof_core::Pid;
 use heardof_core::value::{decode_all, encoded};
@@ -26,8 +26,6 @@ pub(crate) struct Opening {
 pub(super) struct Introduction {
     pub(super) receiver: Pid,
     pub(super) run: u64,
-    /// It has the cluster and the algorithm of this process, so its process ids mean the same.
-    pub(super) is_of_cluster: bool,
 }
 
 impl Opening {
@@ -49,11 +47,19 @@ impl Opening {
         wire::hello(&self.header, &[FORMAT, &encoded(&(receiver, self.run))].concat())
     }
 
+    /// Whether the sender of a frame has the cluster and the algorithm of this process, so that its
+    /// process ids mean the same.
+    pub(super) fn is_of_cluster(&self, frame: &[u8]) -> bool {
+        wire::decode(frame)
+            .is_ok_and(|frame| Header { sender: self.header.sender, ..frame.header } == self.header)
+    }
+}
+
+impl Introduction {
     /// `None` for any other frame.
-    pub(super) fn read(&self, frame: &[u8]) -> Option<Introduction> {
+    pub(super) fn read(frame: &[u8]) -> Option<Introduction> {
         let frame = wire::decode(frame).ok()?;
         let (receiver, run) = decode_all(frame.greeting.strip_prefix(FORMAT)?).ok()?;
-        let is_of_cluster = Header { sender: self.header.sender, ..frame.header } == self.header;
-        Some(Introduction { receiver, run, is_of_cluster })
+        Some(Introduction { receiver, run })
     }
 }

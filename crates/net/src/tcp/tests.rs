@@ -13,14 +13,26 @@ use std::time::{Duration, Instant};
 /// more than any test needs.
 const TURNS: usize = 10_000;
 
+fn with_length(frame: &[u8]) -> Vec<u8> {
+    [&(frame.len() as u32).to_le_bytes(), frame].concat()
+}
+
+fn header(sender: usize) -> Header {
+    Header { cluster: 1, fingerprint: 1, sender: Pid::new(sender) }
+}
+
 fn hello(sender: usize) -> Vec<u8> {
-    let frame = wire::frame(&Header { cluster: 1, fingerprint: 1, sender: Pid::new(sender) }, &[]);
-    [&(frame.len() as u32).to_le_bytes()[..], &frame].concat()
+    with_length(&wire::frame(&header(sender), &[]))
+}
+
+/// The first frames of a call for p0.
+fn call(sender: usize) -> Vec<u8> {
+    let introduction = Opening::new(header(sender), &[], 7).introduction(Pid::new(0));
+    [with_length(&introduction), hello(sender)].concat()
 }
 
 fn open(cluster: &Cluster, me: usize, run: u64) -> Transport {
-    let header = Header { cluster: 1, fingerprint: 1, sender: Pid::new(me) };
-    let opening = Opening::new(header, &[], run);
+    let opening = Opening::new(header(me), &[], run);
     Transport::open(cluster, opening, &Default::default()).expect("it listens")
 }
 
@@ -67,7 +79,7 @@ fn misled(cluster: &Cluster, outdated: SocketAddr) -> Cluster {
 /// Whether p0 hears p1, which connects now.
 fn hears(transport: &mut Transport, cluster: &Cluster) -> bool {
     let mut peer = TcpStream::connect(cluster.addresses[0]).expect("it listens");
-    peer.write_all(&hello(1)).expect("written");
+    peer.write_all(&call(1)).expect("written");
     let mut heard = false;
     for _ in 0..TURNS {
         let woken = transport.wait(Duration::from_millis(10)).expect("the system tells");
@@ -128,13 +140,13 @@ fn nobody_takes_the_places_of_others() {
     let connect = || TcpStream::connect(cluster.addresses[0]).expect("it listens");
     // Gone before they are read: what they said and their end come at once.
     for _ in 0..3 * super::CONNECTIONS_PER_PEER + 1 {
-        connect().write_all(&hello(2)).expect("written");
+        connect().write_all(&call(2)).expect("written");
     }
     assert!(hears(&mut transport, &cluster), "who has gone leaves room");
     let silent: Vec<TcpStream> = (0..40).map(|_| connect()).collect();
     assert!(hears(&mut transport, &cluster), "who says nothing gives way");
     let loud: Vec<TcpStream> = (0..40).map(|_| connect()).collect();
-    loud.iter().for_each(|mut peer| peer.write_all(&hello(2)).expect("written"));
+    loud.iter().for_each(|mut peer| peer.write_all(&call(2)).expect("written"));
     assert!(hears(&mut transport, &cluster), "a process has so many places, and no more");
     drop((silent, loud));
 }
@@ -153,7 +165,7 @@ fn who_has_gone_is_refused_by_address() {
     std::fs::remove_dir_all(&cluster.certificates).expect("removed");
     let mut peer = TcpStream::connect(cluster.addresses[0]).expect("it listens");
     let address = peer.local_addr().expect("it is connected");
-    peer.write_all(&hello(1)).expect("written");
+    peer.write_all(&call(1)).expect("written");
     // Before what it said is read.
     drop(peer);
     for _ in 0..TURNS {
@@ -170,6 +182,29 @@ fn who_has_gone_is_refused_by_address() {
         .map(|refused| (refused.address, refused.why.clone()))
         .collect();
     assert_eq!(refused, [(address, Why::Certificate { why: "it does not speak TLS".into() })]);
+}
+
+#[test]
+fn a_peer_without_an_introduction_is_refused_whoever_calls() {
+    for is_caller in [true, false] {
+        let addresses = reserve_addresses(2).expect("free ports").leak();
+        let cluster = Cluster::local("earlier", TransportKind::Tcp, addresses);
+        let mut transport = open(&cluster, 0, 7);
+        let listener = TcpListener::bind(cluster.addresses[1]).expect("it is reserved");
+        let mut peer = if is_caller {
+            TcpStream::connect(cluster.addresses[0]).expect("it listens")
+        } else {
+            vote(&mut transport, Some(1), None);
+            listener.accept().expect("it was called").0
+        };
+        peer.write_all(&[hello(1), with_length(b"a vote")].concat()).expect("written");
+
+        assert!((0..TURNS).any(|_| {
+            assert!(!vote(&mut transport, None, None), "p0 takes a frame of the peer");
+            !transport.losses.refused.is_empty()
+        }));
+        assert_eq!(transport.losses.refused[0].why, Why::EarlierRelease);
+    }
 }
 
 #[test]
@@ -194,7 +229,7 @@ fn a_certificate_and_the_hello_have_to_agree() {
         for _ in 0..TURNS {
             // Nothing to read yet, or nothing more after a refusal.
             let _ = peer.read(&mut [0]);
-            said = said || peer.write(&hello(claims)).is_ok();
+            said = said || peer.write(&call(claims)).is_ok();
             let woken = transport.wait(Duration::from_millis(1)).expect("the system tells");
             receive(&mut transport, woken, |from, _| {
                 heard.push(from);
@@ -232,8 +267,8 @@ fn a_caller_of_another_cluster_does_not_get_the_frames_for_a_peer() {
         };
 
         let mut neighbour = TcpStream::connect(cluster.addresses[0]).expect("it listens");
-        for origin in [of_hello, Origin::OtherCluster] {
-            neighbour.write_all(&hello(1)).expect("written");
+        for (frames, origin) in [(call(1), of_hello), (hello(1), Origin::OtherCluster)] {
+            neighbour.write_all(&frames).expect("written");
             assert!((0..TURNS).any(|_| turn(&mut own, origin)));
         }
 

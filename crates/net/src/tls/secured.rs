@@ -6,12 +6,11 @@ use crate::error::would_block;
 use crate::refused::Why;
 use heardof_core::Pid;
 use mio::net::TcpStream;
-use rustls::client::verify_server_name;
-use rustls::pki_types::{CertificateDer, ServerName};
-use rustls::server::ParsedCertificate;
+use rustls::pki_types::CertificateDer;
 use rustls::{AlertDescription, CertificateError, Connection};
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::Shutdown;
+use x509_parser::prelude::{GeneralName, parse_x509_certificate};
 
 /// A connection with TLS.
 pub(crate) struct Secured {
@@ -108,24 +107,15 @@ impl Secured {
     }
 }
 
-/// The verifier lists the names of a certificate when it refuses another one.
+/// The DNS names of a certificate, without other kinds of names such as IP addresses.
 fn dns_names(certificate: &CertificateDer<'_>) -> Vec<String> {
-    let nobody = ServerName::try_from("nobody.invalid").expect("it is a DNS name");
-    let verified = ParsedCertificate::try_from(certificate)
-        .and_then(|parsed| verify_server_name(&parsed, &nobody));
-
-    match verified {
-        Err(rustls::Error::InvalidCertificate(CertificateError::NotValidForNameContext {
-            presented,
-            ..
-        })) => presented.iter().filter_map(|name| dns_name(name)).map(String::from).collect(),
-        _ => vec![],
-    }
-}
-
-/// `None` for another kind of name in that list, such as an IP address.
-fn dns_name(presented: &str) -> Option<&str> {
-    presented.strip_prefix("DnsName(\"")?.strip_suffix("\")")
+    let Ok((_, parsed)) = parse_x509_certificate(certificate) else { return vec![] };
+    let Ok(Some(extension)) = parsed.subject_alternative_name() else { return vec![] };
+    let dns_name = |name: &GeneralName<'_>| match name {
+        GeneralName::DNSName(name) => Some(name.to_string()),
+        _ => None,
+    };
+    extension.value.general_names.iter().filter_map(dns_name).collect()
 }
 
 /// What TLS says, for people.
@@ -141,8 +131,9 @@ fn why(error: rustls::Error) -> Why {
             expected,
             presented,
         }) => {
+            // rustls keeps no refused certificate, and describes a name as `DnsName("p1.demo")`.
             let found: Vec<&str> =
-                presented.iter().map(|name| dns_name(name).unwrap_or(name)).collect();
+                presented.iter().map(|name| name.split('"').nth(1).unwrap_or(name)).collect();
             let found = if found.is_empty() { "none".into() } else { found.join(", ") };
             Why::Certificate {
                 why: format!(

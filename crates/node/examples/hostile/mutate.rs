@@ -85,7 +85,7 @@ impl<'a> Mutator<'a> {
             recording,
             by_round: (0..recording.phase).map(of).collect(),
             n,
-            random: Random(seed),
+            random: Random::new(seed),
         }
     }
 

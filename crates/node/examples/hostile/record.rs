@@ -7,6 +7,8 @@ use heardof_core::process::{Process, Rounds};
 use heardof_core::{Phase, Pid};
 use heardof_node::wire::{self, Section, SectionKind};
 use heardof_node::{App, Config, InstanceId, Join, Node, Output, Timing};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 
 /// A value of 16 bytes.
 pub type Value = (u64, u64);
@@ -20,16 +22,15 @@ const MS: u64 = 1_000_000;
 const INSTANCES: u64 = 300;
 const STEPS: u64 = 400;
 
-/// Chance: SplitMix64, from a seed.
-pub struct Random(pub u64);
+/// Ranges and choices from a seed.
+pub struct Random(SplitMix64);
 
 impl Random {
+    pub fn new(seed: u64) -> Random {
+        Random(SplitMix64::seed_from_u64(seed))
+    }
     pub fn below(&mut self, below: u64) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (z ^ (z >> 31)) % below
+        self.0.next_u64() % below
     }
     pub fn pick<'a, T>(&mut self, from: &'a [T]) -> &'a T {
         &from[self.below(from.len() as u64) as usize]
@@ -141,7 +142,7 @@ pub fn record<P: Target>(seed: u64, park: bool) -> Recording {
     let mut cluster = Cluster::<P> {
         nodes: (0..P::N).map(node).collect(),
         now: 0,
-        random: Random(seed),
+        random: Random::new(seed),
         frames: vec![],
     };
     for k in 0..P::N {

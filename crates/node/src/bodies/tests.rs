@@ -95,7 +95,7 @@ fn a_body_is_sent_whole_only_where_no_other_copy_is_likely() {
     assert_eq!(vote.len(), 41 + 4);
     assert_eq!([0, 3, 3].map(|q| packs(&mut voter, P[q], Role::Leads)), [true, false, true]);
 
-    // After a restart, the peer may run an earlier release.
+    // After a restart, the peer has to say again that it reads packed sections.
     voter.meet(0, P[3], Some(8));
     assert_eq!([0; 2].map(|_| packs(&mut voter, P[3], Role::Follows)), [false; 2]);
 }

@@ -64,7 +64,9 @@ pub enum Origin {
 pub enum Found {
     /// The instance has not finished here.
     Nothing,
+    /// It has finished, with this record.
     Record(Vec<u8>),
+    /// It is below the floor.
     Released,
     /// It has finished, but is not among the last [`RECORDS_IN_MEMORY`].
     Forgotten,
@@ -126,6 +128,7 @@ impl Decisions {
         Ok(())
     }
 
+    /// Up to where the instances are released.
     pub fn floor(&self) -> Floor {
         self.floor
     }
@@ -149,6 +152,7 @@ impl Decisions {
         }
     }
 
+    /// Looks an instance up, also among the uncommitted records.
     pub fn get(&mut self, instance: InstanceId) -> Result<Found, DiskError> {
         if instance < self.floor.below {
             return Ok(Found::Released);

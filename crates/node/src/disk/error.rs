@@ -9,11 +9,28 @@ use std::{fmt, io};
 #[derive(Debug)]
 pub enum DiskError {
     /// A file or directory cannot be read, written or synced.
-    Storage { process: Pid, path: PathBuf, error: io::Error },
+    Storage {
+        /// The owner of the log.
+        process: Pid,
+        /// The file or directory.
+        path: PathBuf,
+        /// What the system has reported.
+        error: io::Error,
+    },
     /// Another process uses the log.
-    Locked { path: PathBuf, process: Pid },
+    Locked {
+        /// The file or directory.
+        path: PathBuf,
+        /// The owner of the log.
+        process: Pid,
+    },
     /// The log cannot be trusted.
-    Refused { path: PathBuf, refusal: Refusal },
+    Refused {
+        /// The file or directory.
+        path: PathBuf,
+        /// What is wrong with it.
+        refusal: Refusal,
+    },
 }
 
 impl fmt::Display for DiskError {

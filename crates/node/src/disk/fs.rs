@@ -27,7 +27,9 @@ pub enum Mode {
 
 /// An open file.
 pub trait File: Read + Write + Seek + Send + Sync {
+    /// The length in bytes.
     fn length(&self) -> io::Result<u64>;
+    /// Truncates the file, or extends it with zeros.
     fn set_length(&mut self, length: u64) -> io::Result<()>;
     /// Makes the content durable.
     fn sync_data(&mut self) -> io::Result<()>;
@@ -46,13 +48,17 @@ pub trait File: Read + Write + Seek + Send + Sync {
 pub trait FileSystem: Send + Sync {
     /// Creates a directory and its missing ancestors, durably.
     fn create_directory(&self, path: &Path) -> io::Result<()>;
+    /// Makes the names in a directory durable.
     fn sync_directory(&self, path: &Path) -> io::Result<()>;
     /// The names in a directory.
     fn list(&self, path: &Path) -> io::Result<Vec<String>>;
     /// Locks a file; `None` if it is locked already.
     fn lock(&self, path: &Path) -> io::Result<Option<Lock>>;
+    /// Opens or creates a file, as `mode` says.
     fn open(&self, path: &Path, mode: Mode) -> io::Result<Box<dyn File>>;
+    /// Replaces `to` atomically.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
+    /// Deletes a file.
     fn remove(&self, path: &Path) -> io::Result<()>;
 
     /// Whether something else than a regular file is at this path, such as a directory, a link or a

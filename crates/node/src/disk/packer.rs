@@ -26,6 +26,7 @@ pub struct Packer {
 }
 
 impl Packer {
+    /// For the records of `P`, in a file that has no bodies yet.
     pub fn new<P: Process>(sha256: Hash) -> Packer {
         Packer {
             hash: sha256,

@@ -185,7 +185,7 @@ fn a_fast_link_causes_no_wait_once_it_is_measured() {
 }
 
 #[test]
-fn a_peer_of_an_earlier_release_gets_everything() {
+fn a_peer_that_confirms_nothing_gets_everything() {
     let mut pair = Pair::new(100_000_000);
     pair.answers = false;
     for instance in 0..400 {

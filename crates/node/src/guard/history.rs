@@ -71,9 +71,7 @@ fn is_prefix_agreement(typed: &Typed, e: &Expr, stream: &str) -> bool {
     false
 }
 
-/// Whether a property is `new.forall(|i| new[i].stream.starts_with(old[i].stream))`. **No stable
-/// API.**
-#[doc(hidden)]
+/// Whether a property is `new.forall(|i| new[i].stream.starts_with(old[i].stream))`.
 pub fn claims_append_only(typed: &Typed, stream: &str) -> bool {
     let place = |e| match &state_of(typed, e, stream)?.node {
         Node::Index(system, process) => system.variable().zip(process.variable()),

@@ -20,7 +20,7 @@ pub(super) enum Verdict {
     /// from a start that crashed before it had stored its life.
     Doubted,
     Mismatch(Mismatch),
-    /// It sends no stamps, although all processes were upgraded.
+    /// It sends no stamps, although all processes have taken part with a guard.
     EarlierRelease,
     /// The histories differ within this many entries.
     Conflict(u64),

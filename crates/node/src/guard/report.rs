@@ -20,8 +20,7 @@ pub struct Health {
     pub is_disk_full: bool,
     /// The peers that are silent or refused, do not hear this process, or cannot vote.
     pub unresponsive: Vec<Pid>,
-    /// The identity of the cluster. `None` until all processes have taken part with a release that
-    /// knows identities.
+    /// The identity of the cluster. `None` until all processes have taken part.
     pub cluster: Option<u64>,
     /// A runtime has no proof record that covers its algorithm.
     pub is_unproved: bool,
@@ -56,8 +55,8 @@ pub enum Notice {
     Suspended,
     /// The process takes part again.
     Resumed,
-    /// The peer cannot verify the signed batches of this process: it runs an earlier release, or
-    /// lacks the same public keys. Reported once for each peer.
+    /// The peer cannot verify the signed batches of this process: it lacks the same public keys.
+    /// Reported once for each peer.
     CannotVerify(Pid),
 }
 
@@ -115,8 +114,8 @@ impl fmt::Display for Notice {
             Notice::Resumed => f.write_str("no longer suspended"),
             Notice::CannotVerify(q) => write!(
                 f,
-                "{q} cannot verify signed batches: it runs a release before 0.1.4, lacks its \
-                 signing key, or has another signers.pem"
+                "{q} cannot verify signed batches: it lacks its signing key, or has another \
+                 signers.pem"
             ),
         }
     }

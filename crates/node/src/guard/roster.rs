@@ -6,11 +6,10 @@
 //! ```text
 //! record  magic "HOJOURN1" | 0 u64 | roster        (or the roster alone)
 //! roster  1 | count u16 | life ..
-//! life    0 (never heard) | 1 (perhaps heard, by an earlier release) | 2 number u64
+//! life    0 (never heard) | 1 (perhaps heard, without a number) | 2 number u64
 //! ```
 //!
-//! A release without rosters takes the record for a [journal](crate::journal) entry of an earlier
-//! generation. It keeps and ignores it, so an upgrade can be undone.
+//! To the [journal](crate::journal), the record is an obsolete entry of generation 0.
 
 use crate::journal::MAGIC;
 use crate::lineage::Founders;
@@ -25,7 +24,7 @@ const RECORD_PREFIX: &[u8] = [MAGIC, [0; 8]].as_flattened();
 pub(super) enum Life {
     /// The member is not known to have taken part in a round.
     Unheard,
-    /// It may have taken part while it or this process ran a release without rosters.
+    /// It may have taken part while it or this process had no guard.
     Unnumbered,
     Numbered(u64),
 }

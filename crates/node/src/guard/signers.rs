@@ -2,7 +2,7 @@
 //! an empty directory, and two of its three peers have the same keys and no earlier data. Then the
 //! cluster is *founded* with signatures, whatever the last peer claims to be.
 //!
-//! This is `signers 1`. Earlier releases ignore both parts:
+//! This is `signers 1`:
 //!
 //! ```text
 //! after a heartbeat  1 | digest of the public keys u64 | is inherited u8
@@ -14,7 +14,7 @@ use heardof_core::{Pid, Set};
 
 const FORMAT: u8 = 1;
 
-/// How a cluster with liars has begun. **No stable API.**
+/// How a cluster with liars has begun.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Provenance {
     /// This process has no data of its own, and has not heard enough peers.
@@ -25,7 +25,7 @@ pub enum Provenance {
     Inherited(KeySupport),
 }
 
-/// How many processes have the public keys of this one. **No stable API.**
+/// How many processes have the public keys of this one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum KeySupport {
     /// Fewer than n − f.
@@ -192,8 +192,8 @@ mod tests {
     use super::Provenance::{Founded, Inherited, Undecided};
     use super::*;
 
-    /// p0 of four after hearing p1, p2, ..: `n` is a new peer, `u` an upgraded one, `e` one of an
-    /// earlier release, and `k` a new one with other keys.
+    /// p0 of four after hearing p1, p2, ..: `n` is a new peer, `u` one with unsigned data, `e` one
+    /// without keys, and `k` a new one with other keys.
     fn after(has_data: bool, peers: &str) -> Signers {
         let mut signers = Signers::new(4);
         signers.has_data = has_data;

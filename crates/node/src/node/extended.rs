@@ -63,9 +63,6 @@ impl<P: Process> Node<P> {
         node.shared.early.allow_backlog();
         node.allow_large_messages();
         node.adapt_to_resources();
-        if settings.checks_amnesia {
-            node.check_amnesia();
-        }
         Ok(node)
     }
 
@@ -148,8 +145,7 @@ impl<P: Process> Node<P> {
 
     /// Makes a long-lived instance take [calls](Node::operations) instead of offers. Call it once the
     /// instance is proposed or recovered. `life` must differ between starts. The `members` of the
-    /// barrier are sorted, and the same at every process and every start. **No stable API.**
-    #[doc(hidden)]
+    /// barrier are sorted, and the same at every process and every start.
     pub fn serve_object(
         &mut self,
         object: Arc<Object>,
@@ -173,8 +169,7 @@ impl<P: Process> Node<P> {
     }
 
     /// Bounds the [ghost fields](Ghosts) of a long-lived instance, now and after each phase. Call it
-    /// once the instance is proposed or recovered, unless it is recorded. **No stable API.**
-    #[doc(hidden)]
+    /// once the instance is proposed or recovered, unless it is recorded.
     pub fn bound_ghosts(&mut self, ghosts: Ghosts) {
         if let Some(place) = self.long_lived_place() {
             self.instances.get_mut(place).shorten_ghosts(&ghosts);
@@ -182,21 +177,18 @@ impl<P: Process> Node<P> {
         self.shared.values.ghosts = ghosts;
     }
 
-    /// The calls, if the node serves an object. **No stable API.**
-    #[doc(hidden)]
+    /// The calls, if the node serves an object.
     pub fn operations(&mut self) -> Option<&mut Operations> {
         self.shared.values.operations.as_deref_mut()
     }
 
-    /// The next event of a call. **No stable API.**
-    #[doc(hidden)]
+    /// The next event of a call.
     pub fn poll_call(&mut self) -> Option<(CallId, CallEvent)> {
         if self.is_durable() { self.operations()?.pop_event() } else { None }
     }
 
     /// Ends each turn of a node that serves an object. Returns whether it has more to write or to
-    /// send. **No stable API.**
-    #[doc(hidden)]
+    /// send.
     pub fn advance_calls(&mut self, now: u64) -> bool {
         self.begin(now);
         let mut has_acted = false;
@@ -249,8 +241,7 @@ impl<P: Process> Node<P> {
     }
 
     /// Tells a long-lived node that its encoded state has at least this length, so that it does not
-    /// try a checkpoint that would save nothing. **No stable API.**
-    #[doc(hidden)]
+    /// try a checkpoint that would save nothing.
     pub fn note_state_size(&mut self, bytes: usize) {
         if let Some(journal) = &mut self.shared.journal {
             journal.state_size = journal.state_size.max(bytes);
@@ -280,23 +271,20 @@ impl<P: Process> Node<P> {
     }
 
     /// Tells a long-lived node whether only this process has requests. If so, a busy leader hears
-    /// the peers that a majority does not need less often. **No stable API.**
-    #[doc(hidden)]
+    /// the peers that a majority does not need less often.
     pub fn note_idle_peers(&mut self, are_idle: bool) {
         if let Some(pacing) = &mut self.shared.pacing {
             pacing.stragglers.note_idle_peers(are_idle);
         }
     }
 
-    /// The round of a long-lived instance, while it runs. **No stable API.**
-    #[doc(hidden)]
+    /// The round of a long-lived instance, while it runs.
     pub fn live_round(&self) -> Option<u64> {
         self.long_lived_place().map(|place| self.instances.get(place).round())
     }
 
     /// Whether a long-lived instance leads, and its rounds do not wait for this peer at present. A
-    /// driver may then delay the frames for it. **No stable API.**
-    #[doc(hidden)]
+    /// driver may then delay the frames for it.
     pub fn is_spare(&self, peer: Pid) -> bool {
         self.shared.pacing.as_ref().is_some_and(|pacing| pacing.stragglers.is_spare(peer))
     }

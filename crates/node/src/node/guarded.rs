@@ -36,15 +36,12 @@ impl<P: Process> Node<P> {
     }
 
     /// Makes this output of a long-lived instance its history: see [`crate::agreed_stream`].
-    /// **No stable API.**
-    #[doc(hidden)]
     pub fn guard_stream(&mut self, field: Option<&'static str>) {
         self.guard.iter_mut().for_each(|guard| guard.stream = field);
     }
 
     /// [Extends the history](Node::extend_history) by the new elements of that stream, which must
-    /// be durable. **No stable API.**
-    #[doc(hidden)]
+    /// be durable.
     pub fn extend_history_from_stream(&mut self) {
         let Some(guard) = &self.guard else { return };
         let Some(field) = guard.stream else { return };
@@ -57,14 +54,12 @@ impl<P: Process> Node<P> {
     }
 
     /// Tells a guarded node, after recovery, the digest of the public keys with which its driver
-    /// verifies batches. Returns false if the cluster has confirmed other ones. **No stable API.**
-    #[doc(hidden)]
+    /// verifies batches. Returns false if the cluster has confirmed other ones.
     pub fn declare_signers(&mut self, digest: Option<u64>) -> bool {
         self.guard.as_mut().is_none_or(|guard| guard.signers.declare(digest))
     }
 
-    /// Whether the cluster has begun with signed batches. **No stable API.**
-    #[doc(hidden)]
+    /// Whether the cluster has begun with signed batches.
     pub fn provenance(&self) -> Provenance {
         self.guard.as_ref().map_or(Provenance::Undecided, |guard| guard.signers.provenance())
     }
@@ -218,9 +213,7 @@ impl<P: Process> Node<P> {
         self.guard.iter_mut().for_each(|guard| guard.tick_at = guard.tick_at.min(next_tick));
 
         if let Some(guard) = self.guard.as_mut().filter(|guard| self.now >= guard.tick_at) {
-            for q in guard.tick(self.now, is_admitted) {
-                self.shared.send_queues.hello(q);
-            }
+            guard.tick(self.now, is_admitted);
             guard.tick_at = next_tick;
             if interval > HEARTBEAT_INTERVAL {
                 self.shared.note_wait();

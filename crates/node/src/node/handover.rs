@@ -1,6 +1,6 @@
 //! Connects a node to the [keeper](crate::keeper) of its finished instances. For example,
 //! `remove_instances` frees the memory and the log entry of an instance whose decision is on the
-//! keeper's disk. **No stable API.**
+//! keeper's disk.
 
 use super::Node;
 use crate::InstanceId;
@@ -14,7 +14,6 @@ use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_lean::SortedSet;
 
-#[doc(hidden)]
 impl<P: Process> Node<P> {
     /// Leaves the finished instances to the application's keeper. The node keeps each one until it
     /// is [removed](Node::remove_instances), within [`Config::max_finished`](crate::Config), and

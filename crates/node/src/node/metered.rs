@@ -13,8 +13,7 @@ use heardof_core::process::{Process, Rounds};
 impl<P: Process> Node<P> {
     /// Makes the node send no faster than its links deliver, and lets its rounds wait for long
     /// messages and for the [turns](Meter::note_turn) of the process. Does nothing if processes may
-    /// lie, or if the algorithm assumes synchrony. **No stable API.**
-    #[doc(hidden)]
+    /// lie, or if the algorithm assumes synchrony.
     pub fn adapt_to_resources(&mut self) {
         let config = &self.shared.config;
         if self.gathering.faulty == 0 && !self.shared.assumes_synchrony() {
@@ -24,16 +23,14 @@ impl<P: Process> Node<P> {
         }
     }
 
-    /// What it measures. **No stable API.**
-    #[doc(hidden)]
+    /// What it measures.
     #[inline]
     pub fn meter(&mut self) -> Meter<'_> {
         Meter(&mut self.shared)
     }
 
     /// Shows a peer that the frames of this node reach it. A node that waits for its peers sends
-    /// hellos instead. **No stable API.**
-    #[doc(hidden)]
+    /// hellos instead.
     pub fn send_keepalive(&mut self, to: Pid) {
         if !self.gathering.lasts() {
             self.shared.send(to, SectionKind::Here, 0, 0, &[]);

@@ -61,8 +61,7 @@ impl<P: Process> Node<P> {
         self.gathering.heard_anybody()
     }
 
-    /// Whether it has heard a peer, or serves an object for which it needs none. **No stable API.**
-    #[doc(hidden)]
+    /// Whether it has heard a peer, or serves an object for which it needs none.
     pub fn has_company(&self) -> bool {
         self.gathering.has_company()
     }

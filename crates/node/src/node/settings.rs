@@ -45,23 +45,20 @@ impl<P: Process> Node<P> {
 
     /// Tells a long-lived node whether its application needs idle phases, each of which costs a
     /// sync. If it may sleep, it begins two of them after a request, and then only pings its peers
-    /// until a request or a peer wakes it. **No stable API.**
-    #[doc(hidden)]
+    /// until a request or a peer wakes it.
     #[inline]
     pub fn allow_sleep(&mut self, may_sleep: bool) {
         self.shared.pacing.iter_mut().for_each(|pacing| pacing.settings.may_sleep = may_sleep);
     }
 
-    /// Whether the source of `P` lets an instance begin in any phase. **No stable API.**
-    #[doc(hidden)]
+    /// Whether the source of `P` lets an instance begin in any phase.
     pub fn allows_rotation(typed: &Typed) -> bool {
         crate::instance::allows_rotation(typed)
     }
 
     /// Lets instance k begin in phase k mod n, so that the processes take turns as the first
     /// coordinator. The algorithm must [allow](Node::allows_rotation) that. Peers and earlier
-    /// incarnations need not have the same setting. **No stable API.**
-    #[doc(hidden)]
+    /// incarnations need not have the same setting.
     pub fn rotate_first_coordinator(&mut self, rotates: bool) {
         self.shared.coordinators.rotates = rotates;
     }
@@ -69,8 +66,7 @@ impl<P: Process> Node<P> {
     /// Shortens the phases of coordinators that the [guard](Node::guard) finds unresponsive, so that
     /// each takes less than a time-out. Among liars, also lengthens a few phases of late
     /// coordinators. Has no effect if the rounds of the algorithm do not read the coordinator, or if
-    /// synchrony is assumed. **No stable API.**
-    #[doc(hidden)]
+    /// synchrony is assumed.
     pub fn adapt_to_coordinators(&mut self, typed: &Typed) {
         self.shared.coordinators.adapts =
             typed.visibly_has(typed.round_functions(), Effects::COORDINATOR);

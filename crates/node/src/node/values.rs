@@ -14,8 +14,7 @@ use heardof_core::process::Process;
 impl<P: Process> Node<P> {
     /// Makes a [guarded](Node::guard) node send each long value once to a peer, and its digest
     /// after that, in the instances whose processes may lie. Peers without this setting get whole
-    /// messages. **No stable API.**
-    #[doc(hidden)]
+    /// messages.
     pub fn pack_bodies(&mut self, sha256: Hash) {
         assert!(self.guard.is_some(), "the guard tells when a peer restarts");
         let config = &self.shared.config;
@@ -24,9 +23,7 @@ impl<P: Process> Node<P> {
     }
 
     /// Lets the instances of a [guarded](Node::guard) node hear a message or adopt a decision only
-    /// if every value of the input type in it is valid. The caller checks its own inputs. **No
-    /// stable API.**
-    #[doc(hidden)]
+    /// if every value of the input type in it is valid. The caller checks its own inputs.
     pub fn screen_inputs(&mut self, judge: Judge<P::Input>) {
         assert!(self.guard.is_some(), "only a guarded node has timers for held sections");
         let screen = Screen::new(judge, self.shared.config.n);
@@ -34,8 +31,6 @@ impl<P: Process> Node<P> {
     }
 
     /// Asks the application soon about the values of this instance whose validity was unknown.
-    /// **No stable API.**
-    #[doc(hidden)]
     pub fn judge_again(&mut self, instance: InstanceId) {
         self.shared.values.screen.iter_mut().for_each(|screen| screen.hurry(instance));
     }

@@ -41,7 +41,7 @@ impl Records {
     /// # Errors
     /// At the first line that is not understood, because it might restrict the proof.
     pub fn parse(bytes: &[u8]) -> Result<Records, FormatError> {
-        let text = decode(bytes);
+        let (text, ..) = encoding_rs::UTF_8.decode(bytes);
         let lines = (1..).zip(text.lines().map(str::trim));
         let lines = Vec::from_iter(lines.filter(|(_, l)| !l.is_empty() && !l.starts_with('#')));
         match lines.first() {
@@ -113,18 +113,6 @@ impl Records {
             Some(known) => *known = record,
             None => self.0.push(record),
         }
-    }
-}
-
-/// The text without its byte order mark.
-fn decode(bytes: &[u8]) -> String {
-    let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
-        String::from_utf16_lossy(&Vec::from_iter(rest.as_chunks().0.iter().copied().map(unit)))
-    };
-    match bytes {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8_lossy(rest).into(),
     }
 }
 

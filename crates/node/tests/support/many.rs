@@ -5,6 +5,8 @@ use heardof_core::spec::Specified;
 use heardof_core::trace::{Header, Trace, replay};
 use heardof_core::{Datum, Pid};
 use heardof_node::{App, Config, InstanceId, Join, Node, Output, Timing};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
@@ -66,7 +68,7 @@ pub struct Network<'a, P: Specified> {
     nodes: Vec<Node<P>>,
     members: Vec<Member<'a, P>>,
     now: u64,
-    bits: u64,
+    generator: SplitMix64,
     flights: BinaryHeap<Reverse<Flight>>,
     sent: u64,
 }
@@ -98,7 +100,7 @@ impl<P: Specified> Network<'_, P> {
             nodes: (0..n).map(|k| Node::new(config(k)).expect("a node")).collect(),
             members: (0..n).map(member).collect(),
             now: 0,
-            bits: plan.seed,
+            generator: SplitMix64::seed_from_u64(plan.seed),
             flights: BinaryHeap::new(),
             sent: 0,
         };
@@ -108,11 +110,7 @@ impl<P: Specified> Network<'_, P> {
     }
 
     fn random(&mut self, below: u64) -> u64 {
-        self.bits = self
-            .bits
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(1_442_695_040_888_963_407);
-        (self.bits >> 33) % below
+        self.generator.next_u64() % below
     }
 
     /// Every instance is proposed by somebody at some time; numbers are far apart and meet in the

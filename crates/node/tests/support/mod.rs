@@ -4,6 +4,8 @@
 use heardof_core::trace::{Header, Replay, Trace, replay};
 use heardof_core::{Datum, Pid, spec::Specified};
 use heardof_node::{Alarm, Config, Counters, NoApp, Node, Output, Status, Timing};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
@@ -48,7 +50,7 @@ pub struct Virtual<P: Specified> {
     pub processes: Vec<Process<P>>,
     pub now: u64,
     faults: Faults,
-    bits: u64,
+    generator: SplitMix64,
     network: BinaryHeap<Reverse<Flight>>,
     sent: u64,
 }
@@ -79,15 +81,18 @@ impl<P: Specified> Virtual<P> {
             alarms: vec![],
         };
         let processes = inputs.iter().enumerate().map(process).collect();
-        Virtual { processes, now: 0, faults, bits: seed, network: BinaryHeap::new(), sent: 0 }
+        Virtual {
+            processes,
+            now: 0,
+            faults,
+            generator: SplitMix64::seed_from_u64(seed),
+            network: BinaryHeap::new(),
+            sent: 0,
+        }
     }
 
     fn random(&mut self, below: u64) -> u64 {
-        self.bits = self
-            .bits
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(1_442_695_040_888_963_407);
-        (self.bits >> 33) % below
+        self.generator.next_u64() % below
     }
 
     /// Takes what a node has to tell, then what it sends.

@@ -19,6 +19,7 @@ pub enum Cut {
     Split(u64),
     /// The same, with one host that reaches both.
     Bridge(u64, usize),
+    /// One host can neither send nor receive.
     Isolate(usize),
     /// The first does not hear the second.
     OneWay(usize, usize),
@@ -33,18 +34,24 @@ pub enum Cut {
 /// How the network behaves. Shares are in hundredths.
 #[derive(Clone, Debug, Default)]
 pub struct Weather {
+    /// The least time that a packet takes, in nanoseconds.
     pub min_delay: u64,
+    /// How much longer it may take.
     pub jitter: u64,
+    /// Frames that are lost.
     pub loss: u64,
-    /// Frames that arrive twice, that arrive again long after, and that have a wrong bit.
+    /// Frames that arrive twice.
     pub twice: u64,
+    /// Frames that arrive again long after.
     pub stale: u64,
+    /// Frames that have a wrong bit.
     pub flipped: u64,
     /// And when it ends.
     pub cut: Option<(u64, Cut)>,
 }
 
 impl Weather {
+    /// Short delays, and no faults.
     pub fn calm() -> Weather {
         Weather { min_delay: MS / 20, jitter: MS / 5, ..Weather::default() }
     }
@@ -73,6 +80,7 @@ impl Weather {
 /// One end of a connection. The other end has the index `end ^ 1`.
 pub type End = usize;
 
+/// The state of one [`End`].
 #[derive(Default)]
 pub struct Socket {
     /// `None` for a client or an operator, whom no cut affects.
@@ -89,15 +97,21 @@ pub struct Socket {
 /// Who has sent a frame. A real process says that when it opens its connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Sender {
+    /// Its machine.
     pub host: usize,
+    /// Its id in the cluster.
     pub process: Pid,
+    /// Tells it from other processes with that id.
     pub run: Option<u64>,
 }
 
 /// What has arrived at a server.
 pub enum Input {
+    /// A frame of a peer.
     Frame(Sender, Vec<u8>),
+    /// A new connection.
     Accepted(End),
+    /// A connection has received bytes, or is broken.
     Readable(End),
 }
 
@@ -119,6 +133,7 @@ enum Packet {
 pub struct Ports {
     /// The number of the server that listens.
     pub server: Option<u64>,
+    /// What the server has not handled yet.
     pub inbox: Vec<Input>,
 }
 
@@ -132,12 +147,18 @@ struct Link {
     frame_at: u64,
 }
 
+/// The hosts, their connections, and the packets on their way.
 #[derive(Default)]
 pub struct Network {
+    /// The virtual time, in nanoseconds.
     pub now: u64,
+    /// The current delays and faults.
     pub weather: Weather,
+    /// Decides the fate of each packet.
     pub random: Random,
+    /// By [`End`].
     pub sockets: Vec<Socket>,
+    /// By host.
     pub ports: BTreeMap<usize, Ports>,
     /// By host. While there are any, frames keep their order, as on a connection.
     pub limits: Vec<Limits>,
@@ -221,6 +242,7 @@ impl Network {
         hundredths > 0 && self.random.below(100) < hundredths
     }
 
+    /// Starts a new server on a host.
     pub fn listen(&mut self, host: usize) {
         self.count += 1;
         self.ports.insert(host, Ports { server: Some(self.count), inbox: vec![] });
@@ -261,6 +283,7 @@ impl Network {
         }
     }
 
+    /// Sends a frame to the server of host `to`, through the weather.
     pub fn send_frame(&mut self, from: Sender, to: usize, frame: &[u8]) {
         let host = from.host;
         let is_blocked = self.blocked.contains(&host) || self.blocked.contains(&to);
@@ -309,6 +332,7 @@ impl Network {
         end
     }
 
+    /// Sends bytes to the other end of a connection.
     pub fn send(&mut self, from: End, bytes: Vec<u8>) {
         // On a narrow link, the first bytes arrive long before the last.
         let piece = if self.limits.is_empty() { usize::MAX } else { PIECE_BYTES };
@@ -317,6 +341,7 @@ impl Network {
         }
     }
 
+    /// Closes one end, which breaks the other.
     pub fn close(&mut self, end: End) {
         if !std::mem::replace(&mut self.sockets[end].is_closed, true) {
             self.sockets[end].received = vec![];
@@ -364,6 +389,7 @@ impl Network {
         self.schedule(at, packet);
     }
 
+    /// When the next packet arrives; `u64::MAX` if there is none.
     pub fn next_arrival(&self) -> u64 {
         self.packets.first_key_value().map_or(u64::MAX, |((at, _), _)| *at)
     }

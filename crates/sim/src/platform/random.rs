@@ -1,31 +1,32 @@
-//! The random numbers of a run (SplitMix64).
+//! The random numbers of a run: ranges and choices on top of SplitMix64.
 
-const STEP: u64 = 0x9e37_79b9_7f4a_7c15;
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 
 /// Random numbers that depend on the seed alone.
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct Random(u64);
+#[derive(Clone, Debug)]
+pub struct Random(SplitMix64);
+
+impl Default for Random {
+    fn default() -> Random {
+        Random::new(0)
+    }
+}
 
 impl Random {
-    /// **No stable API.**
-    #[doc(hidden)]
+    /// The numbers of this seed.
     pub fn new(seed: u64) -> Random {
-        Random(seed)
+        Random(SplitMix64::seed_from_u64(seed))
     }
 
-    /// Any number. **No stable API.**
-    #[doc(hidden)]
+    /// Any number.
     pub fn number(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(STEP);
-        let z = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        z ^ (z >> 31)
+        self.0.next_u64()
     }
 
     /// Drops so many numbers.
     pub(super) fn skip(&mut self, count: usize) {
-        self.0 = self.0.wrapping_add(STEP.wrapping_mul(count as u64));
+        (0..count).for_each(|_| _ = self.number());
     }
 
     /// A number that is less than the bound; 0 if the bound is 0.

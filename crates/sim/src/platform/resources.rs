@@ -65,12 +65,15 @@ pub struct Conditions {
 pub struct Usage {
     /// For each command, the time until its answer.
     pub latencies: Vec<u64>,
-    /// The length of all commands together, and of those that were open at once.
+    /// The length of all commands together.
     pub command_bytes: u64,
+    /// The length of those that were open at once.
     pub open_bytes: u64,
+    /// The time for all of them.
     pub duration: u64,
-    /// The sums over all members.
+    /// The bytes that all members have sent.
     pub sent_bytes: u64,
+    /// The bytes that all members have written to their disks.
     pub written_bytes: u64,
 }
 

@@ -81,6 +81,7 @@ pub struct Content {
     process: u64,
     /// The process dies before the change after this many.
     pub changes_left: Option<u64>,
+    /// The process has died, so its changes fail.
     pub has_died: bool,
     /// Whether files can grow only by `room`.
     pub is_full: bool,
@@ -95,6 +96,7 @@ pub struct Content {
 }
 
 impl Content {
+    /// The paths of all files.
     pub fn names(&self) -> Vec<String> {
         self.names.keys().cloned().collect()
     }
@@ -152,7 +154,7 @@ impl Content {
     pub fn lose_power(&mut self, random: &mut Random) {
         self.lose_names(random);
 
-        // Each file that has ever existed takes a random number, but a lost one takes no time.
+        // Each file that has ever existed takes a random number, also a lost one.
         let mut next = 0;
         let survivors = std::mem::take(&mut self.survivors);
         for number in survivors.into_iter().chain(self.older_inodes..self.inodes.len()) {
@@ -228,6 +230,7 @@ impl<C> Clone for Mount<C> {
 }
 
 impl<C: BorrowMut<Content>> Mount<C> {
+    /// The view of the process that runs on the volume now.
     pub fn new(volume: &Volume<C>) -> Mount<C> {
         Mount { volume: volume.clone(), process: (*lock(volume)).borrow().process }
     }

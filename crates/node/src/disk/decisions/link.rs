@@ -11,6 +11,7 @@ use heardof_core::value::{DecodeError, Value};
 /// A fingerprint of a set of decided instances.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Summary {
+    /// How many they are.
     pub count: u64,
     /// The wrapping sum of their scrambled numbers.
     pub hash: u64,
@@ -35,12 +36,16 @@ impl Summary {
 /// The decided instances from `first` to `last`, both included.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Span {
+    /// The lowest instance of the range.
     pub first: InstanceId,
+    /// The highest one.
     pub last: InstanceId,
+    /// Those in the range that are decided.
     pub summary: Summary,
 }
 
 impl Span {
+    /// The span of one decided instance.
     pub fn of(instance: InstanceId) -> Span {
         Span { first: instance, last: instance, summary: Summary::of(instance) }
     }

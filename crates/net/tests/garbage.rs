@@ -7,46 +7,41 @@
 use heardof_core::Pid;
 use heardof_node::limits::{MAX_FRAME, MAX_ROUNDS_AHEAD};
 use heardof_node::wire::{self, Header, Section, SectionKind};
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::io;
 use std::net::{SocketAddr, UdpSocket};
 
 /// How many kinds of garbage there are.
-pub const KINDS: u64 = 9;
+const KINDS: u64 = 9;
 
 /// An endless, seeded supply of garbage.
 #[derive(Clone, Debug)]
 pub struct Garbage {
     /// What a frame of the cluster would begin with.
     header: Header,
-    bits: u64,
+    random: SplitMix64,
 }
 
 impl Garbage {
     /// Garbage that looks as much as possible like frames with this header.
     pub fn new(header: Header, seed: u64) -> Garbage {
-        Garbage { header, bits: seed }
-    }
-
-    fn random(&mut self) -> u64 {
-        self.bits = self.bits.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let z = (self.bits ^ (self.bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        z ^ (z >> 31)
+        Garbage { header, random: SplitMix64::seed_from_u64(seed) }
     }
 
     fn below(&mut self, bound: u64) -> u64 {
-        self.random() % bound
+        self.random.next_u64() % bound
     }
 
     fn bytes(&mut self, length: u64) -> Vec<u8> {
-        (0..length).map(|_| self.random() as u8).collect()
+        (0..length).map(|_| self.random.next_u64() as u8).collect()
     }
 
     /// A frame of the cluster, but for its round and payload, which no process would send.
     fn frame(&mut self, header: Header) -> Vec<u8> {
         let kind =
             [SectionKind::Message, SectionKind::Pull, SectionKind::Ask][self.below(3) as usize];
-        let round = (MAX_ROUNDS_AHEAD << 8) + (self.random() >> 1);
+        let round = (MAX_ROUNDS_AHEAD << 8) + (self.random.next_u64() >> 1);
         let length = self.below(40);
         let payload = self.bytes(length);
         let mut sections = vec![];
@@ -79,11 +74,11 @@ impl Garbage {
                 frame
             }
             3 => {
-                let cluster = self.random();
+                let cluster = self.random.next_u64();
                 self.frame(Header { cluster, ..header })
             }
             4 => {
-                let fingerprint = self.random();
+                let fingerprint = self.random.next_u64();
                 self.frame(Header { fingerprint, ..header })
             }
             5 => {
