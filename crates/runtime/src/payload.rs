@@ -76,7 +76,7 @@ pub(crate) trait Content: Sized {
 
     fn from_datum(datum: &Datum) -> Option<Self> {
         let Datum::Text(text) = datum else { return None };
-        Self::parse(hex::decode(text).ok()?)
+        Self::parse(hex::decode(text.as_bytes()).ok()?)
     }
 
     fn encode(&self, out: &mut Vec<u8>) {
