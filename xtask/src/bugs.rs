@@ -3,6 +3,7 @@
 //! For example, `bugs raft` checks each wrong Raft of `testdata` with five seeds, and prints the work
 //! to the first violation. Work is counted, so the table is the same on every machine.
 
+use crate::Fallible;
 use crate::arguments::number;
 use crate::files::at;
 use crate::process::Supervisor;
@@ -42,7 +43,7 @@ struct Finding {
     rounds: usize,
 }
 
-pub fn run(root: &Path, arguments: &[String]) -> Result<ExitCode, String> {
+pub fn run(root: &Path, arguments: &[String]) -> Fallible<ExitCode> {
     if arguments.iter().any(|argument| argument == "--help" || argument == "-h") {
         println!("{HELP}");
         return Ok(ExitCode::SUCCESS);
@@ -94,7 +95,7 @@ impl Options {
     }
 }
 
-fn check(program: &Path, file: &Path, seed: u64) -> Result<Option<Finding>, String> {
+fn check(program: &Path, file: &Path, seed: u64) -> Fallible<Option<Finding>> {
     let mut command = Command::new(program);
     command.arg("check").arg(file).args(["--json", "--threads=1", &format!("--seed={seed}")]);
     let printed = command.output().map_err(at(program))?;

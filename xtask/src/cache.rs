@@ -1,9 +1,10 @@
 //! Keeps build results that do not depend on the checkout in `$XDG_CACHE_HOME/heardof`, by default
 //! `~/.cache/heardof`. Any entry may be deleted between runs.
 
-use crate::files::{at, empty_directory};
+use crate::Fallible;
+use crate::files::empty_directory;
 use etcetera::base_strategy::{BaseStrategy, Xdg};
-use std::fs::{self, File};
+use fs_err::{self as fs, File};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 
@@ -19,8 +20,8 @@ pub fn entry(
     cache: &Path,
     name: &str,
     inputs: impl Hash,
-    fill: impl FnOnce(&Path) -> Result<(), String>,
-) -> Result<PathBuf, String> {
+    fill: impl FnOnce(&Path) -> Fallible<()>,
+) -> Fallible<PathBuf> {
     let mut hasher = DefaultHasher::new();
     inputs.hash(&mut hasher);
     let entry = cache.join(format!("{name}-{:016x}", hasher.finish()));
@@ -31,17 +32,17 @@ pub fn entry(
         let partial = cache.join(format!("{name}.partial"));
         empty_directory(&partial)?;
         fill(&partial)?;
-        fs::rename(&partial, &entry).map_err(at(&entry))?;
+        fs::rename(&partial, &entry)?;
     }
     Ok(entry)
 }
 
 /// Waits for the lock `name` in `directory`, and holds it until the file is dropped.
-pub fn lock(directory: &Path, name: &str) -> Result<File, String> {
-    fs::create_dir_all(directory).map_err(at(directory))?;
+pub fn lock(directory: &Path, name: &str) -> Fallible<File> {
+    fs::create_dir_all(directory)?;
     let path = directory.join(format!("{name}.lock"));
-    let file = File::create(&path).map_err(at(&path))?;
-    file.lock().map_err(at(&path))?;
+    let file = File::create(&path)?;
+    file.lock()?;
     Ok(file)
 }
 
@@ -55,14 +56,14 @@ mod tests {
         empty_directory(&cache).expect("it is writable");
         let fail = |entry: &Path| {
             fs::write(entry.join("half"), "").expect("it is writable");
-            Err("interrupted".to_string())
+            Err("interrupted".into())
         };
 
         assert!(entry(&cache, "a", 1, fail).is_err());
         let filled = entry(&cache, "a", 1, |_| Ok(())).expect("it is filled");
         assert!(!filled.join("half").exists());
 
-        assert_eq!(entry(&cache, "a", 1, fail), Ok(filled));
+        assert_eq!(entry(&cache, "a", 1, fail).expect("it is reused"), filled);
         assert!(entry(&cache, "a", 2, fail).is_err());
     }
 }

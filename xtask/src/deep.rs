@@ -6,6 +6,7 @@
 mod options;
 mod plan;
 
+use crate::Fallible;
 use crate::process::{Status, Supervisor};
 use options::{HELP, Options};
 use plan::{Step, Work};
@@ -22,7 +23,7 @@ const STEP_LIMIT: Duration = Duration::from_hours(2);
 const SEARCH_GRACE: Duration = Duration::from_mins(15);
 
 /// Runs the command. It succeeds only if every step has run and passed.
-pub fn run(root: &Path, arguments: &[String]) -> Result<ExitCode, String> {
+pub fn run(root: &Path, arguments: &[String]) -> Fallible<ExitCode> {
     if arguments.iter().any(|argument| argument == "--help" || argument == "-h") {
         println!("{HELP}");
         return Ok(ExitCode::SUCCESS);
@@ -48,11 +49,7 @@ struct Row {
     time: Duration,
 }
 
-fn execute(
-    steps: Vec<Step>,
-    options: &Options,
-    supervisor: &Supervisor,
-) -> Result<Vec<Row>, String> {
+fn execute(steps: Vec<Step>, options: &Options, supervisor: &Supervisor) -> Fallible<Vec<Row>> {
     let total = steps.len();
     let searches: u32 = steps.iter().map(|step| u32::from(step.work.is_search())).sum();
     let share = options.limit / SEARCH_DIVISOR / searches.max(1);
@@ -84,16 +81,18 @@ fn perform(
     share: Duration,
     mut seed: u64,
     supervisor: &Supervisor,
-) -> Result<Status, String> {
+) -> Fallible<Status> {
     let start = supervisor.elapsed();
     let search_deadline = start + share + SEARCH_GRACE;
     match work {
-        Work::Setup(command) | Work::Test(command) => supervisor.run(command, start + STEP_LIMIT),
+        Work::Setup(command) | Work::Test(command) => {
+            Ok(supervisor.run(command, start + STEP_LIMIT)?)
+        }
         Work::Fuzz(mut command) => {
             // To libFuzzer, a time of 0 means no limit, and a seed of 0 a random one.
             command.arg(format!("-max_total_time={}", share.as_secs().max(1)));
             command.arg(format!("-seed={}", seed + 1));
-            supervisor.run(command, search_deadline)
+            Ok(supervisor.run(command, search_deadline)?)
         }
         // At least one batch runs, so a search cannot pass without testing anything.
         Work::Batches { seeds, command } => loop {

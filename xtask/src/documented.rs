@@ -3,12 +3,13 @@
 //! For example, `examples/counter` is taken from the commit of that release, and type-checked
 //! against the libraries of the working tree. So no edit of today's documents can hide a break.
 
+use crate::Fallible;
 use crate::cache::lock;
-use crate::files::{at, copy, write};
+use crate::files::write;
 use crate::history::{LAST_RELEASE, extract};
 use crate::manifest;
+use fs_err as fs;
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
-use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Stands for the checkout in a manifest, as in the template of `heardof new`.
@@ -34,7 +35,7 @@ signal-hook = { version = "0.3", default-features = false }
 const EXAMPLES: [&str; 5] = ["counter", "inventory", "kv", "sqlite", "token"];
 
 /// Returns a finding for each crate that does not compile. Cargo prints why.
-pub fn run(root: &Path) -> Result<Vec<String>, String> {
+pub fn run(root: &Path) -> Fallible<Vec<String>> {
     let directory = root.join("target/documented");
     let _lock = lock(&directory, "documented")?;
     let sources = directory.join("sources");
@@ -45,7 +46,7 @@ pub fn run(root: &Path) -> Result<Vec<String>, String> {
         eprintln!("documented: checking {name} of {}", LAST_RELEASE.name);
         let folder = sources.join(&name);
         write(&folder.join("Cargo.toml"), manifest.replace(CHECKOUT, &root.to_string_lossy()))?;
-        copy("Cargo.lock", root, &folder)?;
+        fs::copy(root.join("Cargo.lock"), folder.join("Cargo.lock"))?;
 
         let mut check = manifest::cargo(&folder);
         check.args(["check", "--quiet", "--keep-going", "--all-targets", "--all-features"]);
@@ -59,12 +60,12 @@ pub fn run(root: &Path) -> Result<Vec<String>, String> {
 }
 
 /// Prepares the crates in `sources`. Returns the directory and the manifest of each.
-fn crates(sources: &Path) -> Result<Vec<(String, String)>, String> {
-    let read = |file: &str| fs::read_to_string(sources.join(file)).map_err(at(Path::new(file)));
+fn crates(sources: &Path) -> Fallible<Vec<(String, String)>> {
+    let read = |file: &str| fs::read_to_string(sources.join(file));
 
     for page in pages(sources)? {
         let name = page.file_stem().unwrap_or_default().to_string_lossy();
-        for (line, program) in programs(&fs::read_to_string(&page).map_err(at(&page))?) {
+        for (line, program) in programs(&fs::read_to_string(&page)?) {
             write(&sources.join(format!("testing/book/examples/{name}-{line}.rs")), program)?;
         }
     }
@@ -81,11 +82,11 @@ fn crates(sources: &Path) -> Result<Vec<(String, String)>, String> {
 }
 
 /// The README and the pages of the book.
-fn pages(sources: &Path) -> Result<Vec<PathBuf>, String> {
+fn pages(sources: &Path) -> Fallible<Vec<PathBuf>> {
     let book = sources.join("docs/book/src");
     let mut pages = vec![sources.join("README.md")];
-    for entry in fs::read_dir(&book).map_err(at(&book))? {
-        let path = entry.map_err(at(&book))?.path();
+    for entry in fs::read_dir(&book)? {
+        let path = entry?.path();
         pages.extend(path.extension().is_some_and(|extension| extension == "md").then_some(path));
     }
     Ok(pages)

@@ -5,12 +5,13 @@
 //! cargo test -p heardof-store -p heardof-upgrade upgrade -- --ignored
 //! ```
 
+use crate::Fallible;
 use crate::cache::{self, lock};
-use crate::files::{at, copy, output, write};
+use crate::files::{output, write};
 use crate::history::{LAST_RELEASE, extract};
 use crate::manifest;
 use crate::production::finish;
-use std::fs;
+use fs_err as fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -32,10 +33,10 @@ const REPLICAS: [&str; 4] = [
 ];
 
 /// Returns a directory with the [`PROGRAMS`].
-pub fn run(root: &Path) -> Result<PathBuf, String> {
+pub fn run(root: &Path) -> Fallible<PathBuf> {
     let directory = root.join(DIRECTORY);
     let _lock = lock(&directory, "earlier")?;
-    let read = |path| fs::read(root.join(path)).map_err(at(Path::new(path)));
+    let read = |path| fs::read(root.join(path));
     let replicas = REPLICAS.into_iter().map(read).collect::<Result<Vec<_>, _>>()?;
 
     let toolchain = output(Command::new("rustc").arg("-vV").current_dir(root))?;
@@ -50,20 +51,23 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
 
         let target = directory.join("target");
         build(&sources, &target)?;
-        PROGRAMS.iter().try_for_each(|name| copy(name, &target.join("debug"), entry))
+        for name in PROGRAMS {
+            fs::copy(target.join("debug").join(name), entry.join(name))?;
+        }
+        Ok(())
     })?;
 
     // A rename can replace a program that a test is running, and a copy cannot.
     for name in PROGRAMS {
         let new = directory.join("program.new");
-        fs::copy(entry.join(name), &new).map_err(at(&new))?;
-        fs::rename(&new, directory.join(name)).map_err(at(&new))?;
+        fs::copy(entry.join(name), &new)?;
+        fs::rename(&new, directory.join(name))?;
     }
     Ok(directory)
 }
 
 /// Builds a disposable copy of the sources, which it trims to save build time.
-fn build(sources: &Path, target: &Path) -> Result<(), String> {
+fn build(sources: &Path, target: &Path) -> Fallible<()> {
     // Without the profiles, Cargo optimises nothing.
     let mut manifest = manifest::read(sources)?;
     manifest.remove("profile");
@@ -71,7 +75,7 @@ fn build(sources: &Path, target: &Path) -> Result<(), String> {
 
     // The replicas need only the algorithms of the log, and no wrong variants from the build script.
     let script = sources.join("algorithms/build.rs");
-    fs::remove_file(&script).map_err(at(&script))?;
+    fs::remove_file(&script)?;
     let library = "#![allow(missing_docs)] pub use heardof_algorithms_log::*;";
     write(&sources.join("algorithms/src/lib.rs"), library)?;
 

@@ -1,6 +1,7 @@
 //! The last release, and its sources from the Git history. `earlier` builds its programs, and
 //! `documented` checks those in its documents.
 
+use crate::Fallible;
 use crate::files::empty_directory;
 use crate::production::finish;
 use std::path::Path;
@@ -22,7 +23,7 @@ pub struct Release {
 ///
 /// # Errors
 /// If the clone does not contain its commit.
-pub fn extract(root: &Path, release: Release, directory: &Path) -> Result<(), String> {
+pub fn extract(root: &Path, release: Release, directory: &Path) -> Fallible<()> {
     let Release { name, commit } = release;
     let mut lookup = Command::new("git");
     lookup
@@ -33,7 +34,8 @@ pub fn extract(root: &Path, release: Release, directory: &Path) -> Result<(), St
         return Err(format!(
             "release {name} (commit {commit}) is not in this clone; `git fetch --unshallow` \
              fetches the history of a shallow clone"
-        ));
+        )
+        .into());
     }
 
     empty_directory(directory)?;
@@ -57,7 +59,8 @@ mod tests {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         let directory = root.join("target/missing-commit");
         let release = Release { name: "0.0.0", commit: "1111111111111111111111111111111111111111" };
-        let error = extract(&root, release, &directory).expect_err("no commit has this hash");
+        let error =
+            extract(&root, release, &directory).expect_err("no commit has this hash").to_string();
         assert!(error.contains("is not in this clone") || error.starts_with("git: "), "{error}");
         assert!(!directory.exists());
     }

@@ -4,13 +4,15 @@
 //! a patch that names the unpacked crates. They are outside the workspace, so that neither Cargo nor
 //! the program finds it.
 
-use crate::files::{at, output, write};
+use crate::Fallible;
+use crate::files::{output, write};
 use crate::manifest::{self, cargo};
 use crate::package::unpack_all;
 use crate::production::finish;
+use fs_err as fs;
+use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::{env, fs};
 
 const COMMANDS: [&str; 5] = [
     "demo",
@@ -21,9 +23,9 @@ const COMMANDS: [&str; 5] = [
 ];
 
 /// Returns the installed program. After a failure the temporary directory stays.
-pub fn run(root: &Path) -> Result<PathBuf, String> {
+pub fn run(root: &Path) -> Fallible<PathBuf> {
     let home = env::temp_dir().join(format!("heardof-installed-{}", std::process::id()));
-    fs::create_dir(&home).map_err(at(&home))?;
+    fs::create_dir(&home)?;
     let packages = unpack_all(root, &home.join("crates"))?;
     let patches = packages.iter().map(|(name, _)| format!("{name}.path = 'crates/{name}'\n"));
     let patches = format!("[patch.crates-io]\n{}", String::from_iter(patches));
@@ -49,8 +51,9 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
     if !tree.contains("heardof-log ") || tree.contains("heardof-algorithms ") {
         return Err(format!(
             "expected a new crate with the log and without the catalogue:\n{tree}"
-        ));
+        )
+        .into());
     }
-    fs::remove_dir_all(&home).map_err(at(&home))?;
+    fs::remove_dir_all(&home)?;
     Ok(program)
 }

@@ -7,6 +7,7 @@
 mod callgrind;
 mod log;
 
+use crate::Fallible;
 use crate::files::{empty_directory, output};
 use callgrind::Counts;
 use std::path::Path;
@@ -69,7 +70,7 @@ pub fn has_valgrind() -> bool {
 }
 
 /// Builds and measures.
-pub fn run(root: &Path) -> Result<Vec<Measured>, String> {
+pub fn run(root: &Path) -> Fallible<Vec<Measured>> {
     let unoptimised =
         UNMEASURED.map(|name| format!("--config=profile.release.package.'{name}'.opt-level=0"));
     let built = crate::manifest::cargo(root)
@@ -93,7 +94,7 @@ pub fn run(root: &Path) -> Result<Vec<Measured>, String> {
 }
 
 /// The difference of two runs, so that neither the start nor the filling of memory counts.
-fn measure_engine(engine: &Path, profile: &Path) -> Result<Measured, String> {
+fn measure_engine(engine: &Path, profile: &Path) -> Fallible<Measured> {
     let count = |instances: u64| {
         let arguments = ["last_voting", "3", IN_FLIGHT, &instances.to_string()];
         output(callgrind::command(profile).arg(engine).args(arguments))?;

@@ -23,6 +23,9 @@ mod twins;
 use std::path::Path;
 use std::process::ExitCode;
 
+/// Any error ends the command with its message and exit code 2.
+type Fallible<T> = Result<T, Box<dyn std::error::Error>>;
+
 const HELP: &str = "\
 The development tasks of the project.
 
@@ -60,7 +63,7 @@ fn main() -> ExitCode {
     })
 }
 
-fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, String> {
+fn run(root: &Path, command: &str, arguments: &[String]) -> Fallible<ExitCode> {
     match command {
         "deep" => return deep::run(root, arguments),
         "bugs" => return bugs::run(root, arguments),
@@ -68,7 +71,7 @@ fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, Str
         "help" | "--help" | "-h" => println!("{HELP}"),
         _ if arguments == ["--help"] || arguments == ["-h"] => println!("{HELP}"),
         "twins" => return twins::run(root, arguments),
-        "tidy" => return Ok(report(command, &tidy::run(root).map_err(|error| error.to_string())?)),
+        "tidy" => return Ok(report(command, &tidy::run(root)?)),
         "package" => return Ok(report(command, &package::run(root)?)),
         "installed" => println!("installed: {}", installed::run(root)?.display()),
         "plain-book" => {
@@ -79,7 +82,7 @@ fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, Str
         "solver" => println!("solver: {}", solver::run(root)?),
         "production" => println!("production: {}", production::run(root)?.display()),
         "earlier" => println!("{}", earlier::run(root)?.display()),
-        _ => return Err(format!("unknown command\n\n{HELP}")),
+        _ => return Err(format!("unknown command\n\n{HELP}").into()),
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -94,7 +97,7 @@ fn report(command: &str, findings: &[impl std::fmt::Display]) -> ExitCode {
     ExitCode::from(1)
 }
 
-fn check_budgets(root: &Path) -> Result<ExitCode, String> {
+fn check_budgets(root: &Path) -> Fallible<ExitCode> {
     if !instructions::has_valgrind() {
         eprintln!(
             "instructions: NOTHING WAS MEASURED: valgrind is not installed (`apt-get install \

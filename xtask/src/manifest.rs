@@ -2,28 +2,30 @@
 //!
 //! For example, `read(root)` parses the manifest of the workspace.
 
+use crate::Fallible;
 use crate::files::at;
+use fs_err as fs;
+use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::{env, fs};
 
 /// Parses `Cargo.toml` in `directory`.
-pub fn read(directory: &Path) -> Result<toml::Table, String> {
+pub fn read(directory: &Path) -> Fallible<toml::Table> {
     let path = directory.join("Cargo.toml");
-    fs::read_to_string(&path).map_err(at(&path))?.parse().map_err(at(&path))
+    Ok(fs::read_to_string(&path)?.parse().map_err(at(&path))?)
 }
 
 /// The workspace's profiles as TOML. Another workspace needs them to share its artifacts.
-pub fn profiles(root: &Path) -> Result<String, String> {
+pub fn profiles(root: &Path) -> Fallible<String> {
     let mut manifest = read(root)?;
     manifest.retain(|section, _| section == "profile");
     Ok(manifest.to_string())
 }
 
 /// The absolute path of the workspace's target directory.
-pub fn target_directory(root: &Path) -> Result<PathBuf, String> {
+pub fn target_directory(root: &Path) -> Fallible<PathBuf> {
     let target = env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), Into::into);
-    std::path::absolute(&target).map_err(at(&target))
+    Ok(std::path::absolute(&target).map_err(at(&target))?)
 }
 
 /// Cargo, to be run in `directory`.

@@ -3,10 +3,11 @@
 //! For example, a crate fails if it includes a file that its `include` list omits. Cargo's own
 //! verification builds each package separately; here one `cargo check` covers them all.
 
-use crate::files::{at, copy, empty_directory, output, write};
+use crate::Fallible;
+use crate::files::{at, empty_directory, output, write};
 use crate::manifest::{self, cargo};
 use crate::production::finish;
-use std::fs;
+use fs_err as fs;
 use std::path::Path;
 use std::process::Command;
 use toml::{Table, Value};
@@ -20,7 +21,7 @@ const SHARED_FIELDS: [&str; 4] = ["license", "repository", "rust-version", "vers
 const REQUIRED_FIELDS: [&str; 5] = ["categories", "description", "include", "keywords", "readme"];
 
 /// Returns what is wrong with the packages.
-pub fn run(root: &Path) -> Result<Vec<String>, String> {
+pub fn run(root: &Path) -> Fallible<Vec<String>> {
     let workspace = manifest::read(root)?;
     let shared = workspace.get("workspace").and_then(|section| section.get("package"));
     let shared = shared.ok_or("Cargo.toml has no section `workspace.package`")?;
@@ -46,12 +47,16 @@ pub fn run(root: &Path) -> Result<Vec<String>, String> {
     write_workspace(root, &unpacked, &names)?;
     let mut check = cargo(&unpacked);
     check.args(["check", "--quiet", "--workspace", "--all-features"]);
-    Ok(finish(check.env("CARGO_TARGET_DIR", &target)).err().into_iter().collect())
+    Ok(finish(check.env("CARGO_TARGET_DIR", &target))
+        .err()
+        .iter()
+        .map(ToString::to_string)
+        .collect())
 }
 
 /// Packages each published crate, and unpacks it into `unpacked/NAME`. Returns the names, each with
 /// the bytes of its archive.
-pub fn unpack_all(root: &Path, unpacked: &Path) -> Result<Vec<(String, u64)>, String> {
+pub fn unpack_all(root: &Path, unpacked: &Path) -> Fallible<Vec<(String, u64)>> {
     let target = manifest::target_directory(root)?;
     let packages = published(root)?;
 
@@ -66,7 +71,7 @@ pub fn unpack_all(root: &Path, unpacked: &Path) -> Result<Vec<(String, u64)>, St
     for Package { name, version } in packages {
         let archive = target.join(format!("package/{name}-{version}.crate"));
         unpack(&archive, &unpacked.join(&name))?;
-        sizes.push((name, fs::metadata(&archive).map_err(at(&archive))?.len()));
+        sizes.push((name, fs::metadata(&archive)?.len()));
     }
     Ok(sizes)
 }
@@ -77,7 +82,7 @@ struct Package {
 }
 
 /// The members of the workspace without `publish = false`.
-fn published(root: &Path) -> Result<Vec<Package>, String> {
+fn published(root: &Path) -> Fallible<Vec<Package>> {
     let metadata = output(cargo(root).args(["metadata", "--no-deps", "--format-version=1"]))?;
     let metadata: serde_json::Value = serde_json::from_str(&metadata).map_err(at(root))?;
 
@@ -90,8 +95,8 @@ fn published(root: &Path) -> Result<Vec<Package>, String> {
         .collect())
 }
 
-fn unpack(archive: &Path, directory: &Path) -> Result<(), String> {
-    fs::create_dir_all(directory).map_err(at(directory))?;
+fn unpack(archive: &Path, directory: &Path) -> Fallible<()> {
+    fs::create_dir_all(directory)?;
     // Packaged files have a fixed time. Without `-m`, Cargo would reuse the previous check.
     let mut tar = Command::new("tar");
     finish(tar.arg("-xzmf").arg(archive).arg("--strip-components=1").current_dir(directory))
@@ -140,7 +145,7 @@ fn manifest_problems(manifest: &Table, shared: &Value, published: &[&str]) -> Ve
 
 /// Makes the unpacked packages a workspace, in which they stand in for those of the registry. It
 /// has our lock file and profiles, so it shares third-party artifacts with our workspace.
-fn write_workspace(root: &Path, unpacked: &Path, names: &[&str]) -> Result<(), String> {
+fn write_workspace(root: &Path, unpacked: &Path, names: &[&str]) -> Fallible<()> {
     let profiles = manifest::profiles(root)?;
     let patches: String = names.iter().map(|name| format!("{name}.path = {name:?}\n")).collect();
     let manifest = format!(
@@ -148,7 +153,8 @@ fn write_workspace(root: &Path, unpacked: &Path, names: &[&str]) -> Result<(), S
     );
 
     write(&unpacked.join("Cargo.toml"), manifest)?;
-    copy("Cargo.lock", root, unpacked)
+    fs::copy(root.join("Cargo.lock"), unpacked.join("Cargo.lock"))?;
+    Ok(())
 }
 
 #[cfg(test)]

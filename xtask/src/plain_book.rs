@@ -6,8 +6,9 @@
 #[path = "../../crates/cli/src/manual/text.rs"]
 mod text;
 
-use crate::files::{at, write};
-use std::fs;
+use crate::Fallible;
+use crate::files::write;
+use fs_err as fs;
 use std::path::Path;
 use text::{Book, Contents};
 
@@ -26,7 +27,7 @@ pages in one file.
 ";
 
 /// Writes the files into `site`, and returns the number of pages.
-pub fn run(root: &Path, site: &Path) -> Result<usize, String> {
+pub fn run(root: &Path, site: &Path) -> Fallible<usize> {
     let sources = read_files(&root.join("docs/book/src"))?;
     let files = Vec::from_iter(sources.iter().map(|(name, text)| (name.as_str(), text.as_str())));
     let book = Book { files: &files, omitted: &[] };
@@ -44,13 +45,13 @@ pub fn run(root: &Path, site: &Path) -> Result<usize, String> {
 }
 
 /// The name and the content of each file directly in `directory`, except for hidden ones.
-fn read_files(directory: &Path) -> Result<Vec<(String, String)>, String> {
+fn read_files(directory: &Path) -> Fallible<Vec<(String, String)>> {
     let mut files = vec![];
-    for entry in fs::read_dir(directory).map_err(at(directory))? {
-        let path = entry.map_err(at(directory))?.path();
+    for entry in fs::read_dir(directory)? {
+        let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         if path.is_file() && !name.starts_with('.') {
-            files.push((name, fs::read_to_string(&path).map_err(at(&path))?));
+            files.push((name, fs::read_to_string(&path)?));
         }
     }
     Ok(files)

@@ -8,12 +8,14 @@
 //! The replica for benchmarks, `examples/peer.rs`, is built in the same way: what is compiled for
 //! each state machine is counted for each.
 
+use crate::Fallible;
+use fs_err as fs;
+use std::env;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
-use std::{env, fs};
 
 const REPLICAS: usize = 3;
 /// What the replicas are asked: so many commands at once, with so many bytes, so often.
@@ -33,7 +35,7 @@ enum Program {
 }
 
 /// Builds the programs, and says where the store is.
-pub fn run(root: &Path) -> Result<PathBuf, String> {
+pub fn run(root: &Path) -> Fallible<PathBuf> {
     let target = root.join("target");
     let counting = target.join("counting");
     let (counts, storage) = (counting.join("counts"), counting.join("storage"));
@@ -62,7 +64,7 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
 }
 
 /// The program of the compiler's that merges counts. It is a component of its own.
-fn merger() -> Result<PathBuf, String> {
+fn merger() -> Fallible<PathBuf> {
     let said = Command::new("rustc")
         .args(["--print", "target-libdir"])
         .output()
@@ -80,7 +82,7 @@ fn merger() -> Result<PathBuf, String> {
     Ok(merger)
 }
 
-fn build(root: &Path, target: &Path, flag: &str) -> Result<(), String> {
+fn build(root: &Path, target: &Path, flag: &str) -> Fallible<()> {
     let given = env::var("RUSTFLAGS").unwrap_or_default();
     // In this form flags may have spaces.
     let flags: Vec<&str> = given.split_whitespace().chain([flag]).collect();
@@ -106,9 +108,9 @@ fn build(root: &Path, target: &Path, flag: &str) -> Result<(), String> {
     )
 }
 
-pub fn finish(command: &mut Command) -> Result<(), String> {
+pub fn finish(command: &mut Command) -> Fallible<()> {
     let status = command.status().map_err(|error| format!("{command:?}: {error}"))?;
-    if status.success() { Ok(()) } else { Err(format!("{command:?}: {status}")) }
+    if status.success() { Ok(()) } else { Err(format!("{command:?}: {status}").into()) }
 }
 
 /// Replicas that are ended with this value, whatever happens.
@@ -125,7 +127,7 @@ impl Drop for Replicas {
 }
 
 /// Three replicas do what they are asked, and end: then they write down what they have counted.
-fn teach(program: Program, path: &Path, storage: Option<&Path>) -> Result<(), String> {
+fn teach(program: Program, path: &Path, storage: Option<&Path>) -> Fallible<()> {
     let free =
         (0..2 * REPLICAS).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>();
     let addresses = free
@@ -180,14 +182,15 @@ fn teach(program: Program, path: &Path, storage: Option<&Path>) -> Result<(), St
             return Err(format!(
                 "{}: expected a clean exit on request, found {status}",
                 path.display()
-            ));
+            )
+            .into());
         }
     }
     Ok(())
 }
 
 /// The first replica leads once the others are up; until then it answers no client.
-fn connect(address: SocketAddr) -> Result<TcpStream, String> {
+fn connect(address: SocketAddr) -> Fallible<TcpStream> {
     let mut calls = (0..CALLS).map(|_| {
         #[expect(
             clippy::disallowed_methods,

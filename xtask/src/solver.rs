@@ -3,6 +3,7 @@
 #[path = "../../crates/logic/src/solver/fetch.rs"]
 mod fetch;
 
+use crate::Fallible;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -10,7 +11,7 @@ use std::process::{Command, Stdio};
 const OLDEST: [u32; 3] = [4, 8, 12];
 
 /// Says which z3 will be used, after fetching one into `target/solver` if need be.
-pub fn run(root: &Path) -> Result<String, String> {
+pub fn run(root: &Path) -> Fallible<String> {
     if let Some(version) = version("z3").filter(|v| *v >= OLDEST) {
         return Ok(format!("z3 {} on the PATH", text(version)));
     }
@@ -24,7 +25,7 @@ pub fn run(root: &Path) -> Result<String, String> {
     }
     match version(&own.to_string_lossy()) {
         Some(version) => Ok(format!("z3 {} in target/solver", text(version))),
-        None => Err(format!("{} does not run", own.display())),
+        None => Err(format!("{} does not run", own.display()).into()),
     }
 }
 

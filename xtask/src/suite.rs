@@ -8,12 +8,13 @@ mod options;
 mod strip;
 mod table;
 
+use crate::Fallible;
 use crate::files::{at, empty_directory, write};
 use crate::manifest::{cargo, target_directory};
 use crate::process::{Status, Supervisor};
+use fs_err::{self as fs, File};
 use options::{HELP, Options};
 use serde_json::Value;
-use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::time::Duration;
@@ -25,7 +26,7 @@ const RUN_LIMIT: Duration = Duration::from_mins(10);
 const WARM_UP: &str = "algorithms/src/one_third_rule.rs";
 
 /// Runs the command. It succeeds only if every algorithm is certified.
-pub fn run(root: &Path, arguments: &[String]) -> Result<ExitCode, String> {
+pub fn run(root: &Path, arguments: &[String]) -> Fallible<ExitCode> {
     if arguments.iter().any(|argument| argument == "--help" || argument == "-h") {
         println!("{HELP}");
         return Ok(ExitCode::SUCCESS);
@@ -69,7 +70,7 @@ struct Runner {
 }
 
 impl Runner {
-    fn new(root: &Path, directory: PathBuf, options: &Options) -> Result<Runner, String> {
+    fn new(root: &Path, directory: PathBuf, options: &Options) -> Fallible<Runner> {
         let time = Command::new("time").arg("--version").output();
         if !time.is_ok_and(|output| output.status.success()) {
             return Err("GNU time is not on the PATH (`apt-get install time`)".into());
@@ -77,7 +78,7 @@ impl Runner {
 
         let supervisor = Supervisor::new(options.limit).stop_on_signals()?;
         let program = match &options.program {
-            Some(program) => fs::canonicalize(program).map_err(at(program))?,
+            Some(program) => fs::canonicalize(program)?,
             None => build(root, &supervisor)?,
         };
         let threads = options.threads.map(|threads| format!("--threads={threads}"));
@@ -85,17 +86,17 @@ impl Runner {
     }
 
     /// Measures `prove raft`.
-    fn reference(&self, root: &Path) -> Result<Usage, String> {
+    fn reference(&self, root: &Path) -> Fallible<Usage> {
         // The first proof of a file may fetch the solver, and compiles the language for rustc.
         self.prove("warm-up", &[&root.join(WARM_UP).to_string_lossy()])?;
 
         match self.prove("reference", &["raft"])? {
             Status::Passed => self.usage("reference"),
-            status => Err(format!("`prove raft`: {status}")),
+            status => Err(format!("`prove raft`: {status}").into()),
         }
     }
 
-    fn measure(&self, name: &str) -> Result<Row, String> {
+    fn measure(&self, name: &str) -> Fallible<Row> {
         let unmeasured = |verdict| Ok(Row { verdict, figures: None });
         if self.supervisor.is_over() {
             return unmeasured(Verdict::NotRun);
@@ -115,7 +116,7 @@ impl Runner {
     }
 
     /// Certifies a file that has its invariants. The first proof has compared it with rustc.
-    fn certify(&self, name: &str) -> Result<Verdict, String> {
+    fn certify(&self, name: &str) -> Fallible<Verdict> {
         let file = format!("{name}.rs");
         let proofs = format!("{name}.proofs");
         let prove = [&file, "--certificates", &proofs, "--no-rustc"];
@@ -126,27 +127,27 @@ impl Runner {
         Ok(if is_certified { Verdict::Certified } else { Verdict::Uncertified })
     }
 
-    fn prove(&self, label: &str, arguments: &[&str]) -> Result<Status, String> {
+    fn prove(&self, label: &str, arguments: &[&str]) -> Fallible<Status> {
         let mut line = [&["prove", "--no-reuse"], arguments].concat();
         line.extend(self.threads.as_deref());
         self.execute(label, &line)
     }
 
     /// Writes the report to `LABEL.json`, and the resources to `LABEL.time`.
-    fn execute(&self, label: &str, arguments: &[&str]) -> Result<Status, String> {
+    fn execute(&self, label: &str, arguments: &[&str]) -> Fallible<Status> {
         let report = self.directory.join(format!("{label}.json"));
         let mut command = Command::new("time");
         command.args(["--format", USAGE_FORMAT, "--output", &format!("{label}.time")]);
         command.arg(&self.program).args(arguments).arg("--json");
-        command.current_dir(&self.directory).stdout(File::create(&report).map_err(at(&report))?);
+        command.current_dir(&self.directory).stdout(File::create(&report)?.into_file());
 
-        self.supervisor.run(command, self.supervisor.elapsed() + RUN_LIMIT)
+        Ok(self.supervisor.run(command, self.supervisor.elapsed() + RUN_LIMIT)?)
     }
 
-    fn usage(&self, label: &str) -> Result<Usage, String> {
+    fn usage(&self, label: &str) -> Fallible<Usage> {
         let path = self.directory.join(format!("{label}.time"));
-        let text = fs::read_to_string(&path).map_err(at(&path))?;
-        Usage::parse(&text).ok_or("expected three numbers").map_err(at(&path))
+        let text = fs::read_to_string(&path)?;
+        Ok(Usage::parse(&text).ok_or("expected three numbers").map_err(at(&path))?)
     }
 
     /// The number of inferred functions of an algorithm and its components, if there is a report.
@@ -160,11 +161,11 @@ impl Runner {
 
 /// Builds the program for release.
 /// A release build of `heardof`.
-pub fn build(root: &Path, supervisor: &Supervisor) -> Result<PathBuf, String> {
+pub fn build(root: &Path, supervisor: &Supervisor) -> Fallible<PathBuf> {
     let mut command = cargo(root);
     command.args(["build", "--release", "-p", "heardof-catalogue", "--bin", "heardof"]);
     match supervisor.run(command, Duration::MAX)? {
         Status::Passed => Ok(target_directory(root)?.join("release").join("heardof")),
-        status => Err(format!("the build of `heardof`: {status}")),
+        status => Err(format!("the build of `heardof`: {status}").into()),
     }
 }

@@ -8,9 +8,9 @@ mod profiles;
 mod sharing;
 mod structure;
 
+use crate::Fallible;
+use fs_err as fs;
 use std::fmt;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 
 /// A violation: where and what.
@@ -121,7 +121,7 @@ const IO: [&str; 7] =
     ["time::Instant", "std::thread", "std::net", "std::fs", "std::io", "std::env", "println!"];
 
 /// All findings in the project at `root`.
-pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
+pub fn run(root: &Path) -> Fallible<Vec<Finding>> {
     let mut findings = vec![];
     let architecture = fs::read_to_string(root.join("ARCHITECTURE.md"))?;
     let files = files(root)?;
@@ -143,7 +143,7 @@ pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
     }
     findings.extend(structure::check(&sources));
     findings.extend(documents(root));
-    findings.extend(sharing::check(root).map_err(io::Error::other)?);
+    findings.extend(sharing::check(root)?);
     Ok(findings)
 }
 
@@ -152,7 +152,7 @@ fn relative(root: &Path, file: &Path) -> String {
 }
 
 /// The Rust files and the manifests.
-fn files(root: &Path) -> io::Result<Vec<PathBuf>> {
+fn files(root: &Path) -> Fallible<Vec<PathBuf>> {
     let mut found = vec![root.join("Cargo.toml"), root.join("fuzz/Cargo.toml")];
     let mut folders = vec![
         root.join("crates"),

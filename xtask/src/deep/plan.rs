@@ -4,9 +4,10 @@
 //! outside the workspace get its target directory and profiles, and so share third-party artifacts.
 
 use super::options::{Options, Part};
-use crate::files::{at, copy, write};
+use crate::Fallible;
+use crate::files::write;
 use crate::{earlier, manifest};
-use std::fs;
+use fs_err as fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -87,7 +88,7 @@ impl Work {
 }
 
 /// The steps of the selected parts. It also writes the files that they need.
-pub fn steps(root: &Path, options: &Options) -> Result<Vec<Step>, String> {
+pub fn steps(root: &Path, options: &Options) -> Fallible<Vec<Step>> {
     let cargo = Cargo::prepare(root, &options.profile)?;
     let mut steps = vec![];
     for &part in &options.parts {
@@ -124,7 +125,7 @@ fn solver(cargo: &Cargo) -> (String, Work) {
     ("solver".into(), Work::Setup(cargo.command("run --quiet -p xtask -- solver")))
 }
 
-fn canaries(cargo: &Cargo) -> Result<Works, String> {
+fn canaries(cargo: &Cargo) -> Fallible<Works> {
     let mut works = vec![
         solver(cargo),
         ("build".into(), Work::Setup(cargo.with_profile("build", CANARIES, "--bins --tests"))),
@@ -155,7 +156,7 @@ fn campaigns(cargo: &Cargo) -> Works {
     works
 }
 
-fn fuzz(cargo: &Cargo) -> Result<Works, String> {
+fn fuzz(cargo: &Cargo) -> Fallible<Works> {
     let instrumented = |verb, line: &str| {
         // With an explicit target, the flags do not apply to build scripts and macros.
         let mut command = cargo.with_profile(verb, FUZZ, &format!("--target host-tuple {line}"));
@@ -166,7 +167,7 @@ fn fuzz(cargo: &Cargo) -> Result<Works, String> {
     let mut works = vec![("build".into(), Work::Setup(instrumented("build", "--bins")))];
     for program in cargo.programs(FUZZ)? {
         let corpus = cargo.scratch().join("corpus").join(&program);
-        fs::create_dir_all(&corpus).map_err(at(&corpus))?;
+        fs::create_dir_all(&corpus)?;
 
         let mut run = instrumented("run", &format!("--quiet --bin {program} --"));
         // libFuzzer adds inputs only to the first directory, so the committed seeds do not change.
@@ -265,14 +266,14 @@ struct Cargo {
 }
 
 impl Cargo {
-    fn prepare(root: &Path, profile: &str) -> Result<Cargo, String> {
+    fn prepare(root: &Path, profile: &str) -> Fallible<Cargo> {
         let target = manifest::target_directory(root)?;
         let cargo = Cargo { root: root.into(), target, profile: profile.into() };
         write(&cargo.config(), manifest::profiles(root)?)?;
 
         // These crates have no committed lock file. They test the versions that the workspace uses.
         for directory in [CANARIES, FUZZ] {
-            copy("Cargo.lock", root, &root.join(directory))?;
+            fs::copy(root.join("Cargo.lock"), root.join(directory).join("Cargo.lock"))?;
         }
         Ok(cargo)
     }
@@ -302,7 +303,7 @@ impl Cargo {
     }
 
     /// The names of the `[[bin]]` sections of the crate in `directory`.
-    fn programs(&self, directory: &str) -> Result<Vec<String>, String> {
+    fn programs(&self, directory: &str) -> Fallible<Vec<String>> {
         let manifest = manifest::read(&self.root.join(directory))?;
         let sections = manifest.get("bin").and_then(toml::Value::as_array);
         let sections = sections.ok_or(format!("{directory}/Cargo.toml lists no program"))?;

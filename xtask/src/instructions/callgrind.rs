@@ -1,6 +1,7 @@
 //! Runs programs under callgrind, and reads the totals of its profiles. `benches/peers` includes
 //! this file.
 
+use crate::Fallible;
 use std::path::Path;
 use std::process::Command;
 
@@ -35,10 +36,11 @@ pub fn command(profile: &Path) -> Command {
 }
 
 impl Counts {
-    pub fn read(profile: &Path) -> Result<Counts, String> {
+    pub fn read(profile: &Path) -> Fallible<Counts> {
         let name = profile.display();
         let text = std::fs::read_to_string(profile).map_err(|error| format!("{name}: {error}"))?;
-        Counts::parse(&text).ok_or_else(|| format!("{name}: expected a whole profile of callgrind"))
+        Ok(Counts::parse(&text)
+            .ok_or_else(|| format!("{name}: expected a whole profile of callgrind"))?)
     }
 
     fn parse(profile: &str) -> Option<Counts> {

@@ -3,6 +3,7 @@
 
 use super::Measured;
 use super::callgrind::{self, Counts};
+use crate::Fallible;
 use crate::files::{empty_directory, output};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -39,7 +40,7 @@ struct Runner {
 }
 
 /// Leaves the profiles in `scratch`.
-pub fn measure(program: PathBuf, scratch: &Path) -> Result<Vec<Measured>, String> {
+pub fn measure(program: PathBuf, scratch: &Path) -> Fallible<Vec<Measured>> {
     let runner = Runner::new(program, scratch)?;
     let mut measured = vec![];
 
@@ -91,7 +92,7 @@ impl std::fmt::Display for Load {
 }
 
 impl Runner {
-    fn new(program: PathBuf, scratch: &Path) -> Result<Runner, String> {
+    fn new(program: PathBuf, scratch: &Path) -> Fallible<Runner> {
         let source = concat!(env!("CARGO_MANIFEST_DIR"), "/src/instructions/steady.c");
         let library = scratch.join("steady.so");
         output(Command::new("cc").args(["-O1", "-shared", "-fPIC", source, "-o"]).arg(&library))?;
@@ -99,13 +100,7 @@ impl Runner {
     }
 
     /// Returns the bytes that were written after the warm-up.
-    fn run(
-        &self,
-        command: &mut Command,
-        load: &Load,
-        warm_up: u64,
-        windows: u64,
-    ) -> Result<u64, String> {
+    fn run(&self, command: &mut Command, load: &Load, warm_up: u64, windows: u64) -> Fallible<u64> {
         eprintln!("instructions: {windows} windows of {load}");
         command
             .env("LD_PRELOAD", &self.library)
@@ -115,6 +110,9 @@ impl Runner {
         let printed = output(command)?;
 
         empty_directory(&self.data)?;
-        printed.trim().parse().map_err(|_| format!("expected a number of bytes, found {printed:?}"))
+        Ok(printed
+            .trim()
+            .parse()
+            .map_err(|_| format!("expected a number of bytes, found {printed:?}"))?)
     }
 }

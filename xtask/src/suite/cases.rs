@@ -1,8 +1,8 @@
 //! The algorithms of the benchmark, for example `testdata/suite/paxos.rs`.
 
 use super::strip::without_proof;
-use crate::files::at;
-use std::fs;
+use crate::Fallible;
+use fs_err as fs;
 use std::path::Path;
 
 /// The algorithms of the catalogue that [`Set::Catalogue`] has.
@@ -60,7 +60,7 @@ pub struct Case {
 }
 
 /// The cases of a set that have these names, or all without names.
-pub fn select(root: &Path, set: Set, names: &[String]) -> Result<Vec<Case>, String> {
+pub fn select(root: &Path, set: Set, names: &[String]) -> Fallible<Vec<Case>> {
     let mut cases = match set {
         Set::Protocols => in_directory(&root.join("testdata/suite"))?,
         Set::Catalogue => {
@@ -72,13 +72,13 @@ pub fn select(root: &Path, set: Set, names: &[String]) -> Result<Vec<Case>, Stri
 
     let known = Vec::from_iter(cases.iter().map(|case| case.name.as_str()));
     if let Some(unknown) = names.iter().find(|name| !known.contains(&name.as_str())) {
-        return Err(format!("the set has no `{unknown}`; it has {}", known.join(", ")));
+        return Err(format!("the set has no `{unknown}`; it has {}", known.join(", ")).into());
     }
     cases.retain(|case| names.is_empty() || names.contains(&case.name));
     Ok(cases)
 }
 
-fn of_catalogue(root: &Path) -> Result<Vec<Case>, String> {
+fn of_catalogue(root: &Path) -> Fallible<Vec<Case>> {
     let stripped = |name: &&str| {
         let Case { name, source } = read(&root.join(format!("algorithms/src/{name}.rs")))?;
         Ok(Case { name, source: without_proof(&source) })
@@ -86,10 +86,10 @@ fn of_catalogue(root: &Path) -> Result<Vec<Case>, String> {
     CATALOGUE.iter().map(stripped).collect()
 }
 
-fn in_directory(directory: &Path) -> Result<Vec<Case>, String> {
+fn in_directory(directory: &Path) -> Fallible<Vec<Case>> {
     let mut paths = vec![];
-    for entry in fs::read_dir(directory).map_err(at(directory))? {
-        paths.push(entry.map_err(at(directory))?.path());
+    for entry in fs::read_dir(directory)? {
+        paths.push(entry?.path());
     }
 
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "rs"));
@@ -97,9 +97,9 @@ fn in_directory(directory: &Path) -> Result<Vec<Case>, String> {
     paths.iter().map(|path| read(path)).collect()
 }
 
-fn read(path: &Path) -> Result<Case, String> {
+fn read(path: &Path) -> Fallible<Case> {
     let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-    Ok(Case { name, source: fs::read_to_string(path).map_err(at(path))? })
+    Ok(Case { name, source: fs::read_to_string(path)? })
 }
 
 #[cfg(test)]
@@ -152,7 +152,7 @@ mod tests {
         let names = ["one_vote".to_string()];
         assert_eq!(select(root(), Set::Catalogue, &names).unwrap().len(), 1);
 
-        let error = select(root(), Set::Protocols, &names).unwrap_err();
+        let error = select(root(), Set::Protocols, &names).unwrap_err().to_string();
         assert!(error.contains("no `one_vote`; it has amqp_credit, "), "{error}");
     }
 }

@@ -4,6 +4,7 @@
 //! then has to ask for that feature too.
 
 use super::Finding;
+use crate::Fallible;
 use crate::files::output;
 use crate::manifest::cargo;
 use serde_json::Value;
@@ -15,14 +16,14 @@ const PROGRAM: &str = "algorithms/catalogue/Cargo.toml";
 const EXEMPT: &str = "heardof_algorithms ";
 
 /// The findings in the workspace.
-pub fn check(root: &Path) -> Result<Vec<Finding>, String> {
+pub fn check(root: &Path) -> Fallible<Vec<Finding>> {
     // This is what `cargo run` builds.
     let of_program = libraries(root, &["build", "--bin=heardof"])?;
     Ok(findings(&of_program, &libraries(root, &["test"])?))
 }
 
 /// The libraries that a command of Cargo compiles, each with its features.
-fn libraries(root: &Path, command: &[&str]) -> Result<BTreeSet<String>, String> {
+fn libraries(root: &Path, command: &[&str]) -> Fallible<BTreeSet<String>> {
     // The graph is unstable. `cargo tree` confuses the features of a build script's libraries.
     let mut cargo = cargo(root);
     cargo.args(command).args(["--locked", "--unit-graph", "-Zunstable-options"]);
