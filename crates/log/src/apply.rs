@@ -1,5 +1,5 @@
-//! Executes the log on a typed state. For example, the [`machine`] joins the parts of a command, looks
-//! up its request id, and passes it to the [`executor`] of a state in memory or on disk.
+//! Executes the log on a typed state. For example, the [`machine`] joins the parts of a command,
+//! looks up its request id, and passes it to the [`executor`] of a state in memory or on disk.
 
 mod completed;
 mod contents;

@@ -194,8 +194,8 @@ fn decode_message_pack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Box<Decod
     rmp_serde::from_slice(bytes).map_err(|error| Box::new(error.into()))
 }
 
-/// Writes `value` in format 2 without a prefix, in many small writes: `out` should be buffered. Does
-/// not flush, and does not verify the round trip.
+/// Writes `value` in format 2 without a prefix, in many small writes: `out` should be buffered.
+/// Does not flush, and does not verify the round trip.
 pub(crate) fn write_value(value: &dyn Source, out: impl io::Write) -> Result<(), EncodeError> {
     value.encode(Encoder::new(&mut Output(out))).map_err(|error| *error)
 }

@@ -216,9 +216,9 @@ impl<S: Replicated> Log<S> {
     }
 
     /// Like [`submit`](Log::submit), but a command with this id is executed only once. After a
-    /// [transient](crate::RequestError::is_transient) error, submit the same command with the same id
-    /// again, at any replica: it gets the first answer. [`ANSWERS`](crate::State::ANSWERS) says how long ids are
-    /// kept.
+    /// [transient](crate::RequestError::is_transient) error, submit the same command with the same
+    /// id again, at any replica: it gets the first answer. [`ANSWERS`](crate::State::ANSWERS) says
+    /// how long ids are kept.
     pub fn submit_once(&self, id: &RequestId, command: S::Command) -> Request<S::Answer> {
         let (reply, request) = Request::new();
         let meters = &self.0.0.settings.meters;
@@ -232,7 +232,7 @@ impl<S: Replicated> Log<S> {
                 let why = format!(
                     "expected a client name of 1 to {most} bytes in the request id, found {found}"
                 );
-                reply.reject(Error::Refused(why), meters);
+                reply.reject(Error::Refused(why.into()), meters);
             }
             Some(keeping) => {
                 let lifetime = keeping.lifetime.as_millis().try_into().unwrap_or(u64::MAX);
@@ -273,7 +273,7 @@ impl<S: Replicated> Log<S> {
         let is_buffered = encode_noting_buffers(command, bytes);
         if let Err(error) = &is_buffered {
             let why = format!("the command cannot be stored: {error}");
-            reply.reject(Error::Refused(why), &self.0.0.settings.meters);
+            reply.reject(Error::Refused(why.into()), &self.0.0.settings.meters);
             return None;
         }
         if bytes.len() > MAX_PROPOSAL {
@@ -281,7 +281,7 @@ impl<S: Replicated> Log<S> {
                 "the command has {} bytes, but the log accepts at most {MAX_PROPOSAL}",
                 bytes.len()
             );
-            reply.reject(Error::Refused(why), &self.0.0.settings.meters);
+            reply.reject(Error::Refused(why.into()), &self.0.0.settings.meters);
             return None;
         }
         if let (Some(tag), Ok(is_buffered)) = (tag, is_buffered) {
@@ -306,9 +306,9 @@ impl<S: Replicated> Log<S> {
         Subscription::resume(self, after)
     }
 
-    /// The [version](crate::State::VERSION) as which this replica proposes now: the newest one that all
-    /// replicas understand, unless [`Config::propose_as`] is set. While a member does not answer,
-    /// it is the newest one in the log. `None` if commands wait until the replica is ready.
+    /// The [version](crate::State::VERSION) as which this replica proposes now: the newest one that
+    /// all replicas understand, unless [`Config::propose_as`] is set. While a member does not
+    /// answer, it is the newest one in the log. `None` if commands wait until the replica is ready.
     pub fn command_version(&self) -> Option<u16> {
         self.0.0.board.command_version()
     }

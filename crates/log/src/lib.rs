@@ -155,7 +155,7 @@ pub use operation::OperationError;
 pub use ordering::{Batches, Ordering};
 pub use progress::{Health, Progress, Role};
 pub use request::Request;
-pub use request::error::{Error, RequestError, SubscriptionError};
+pub use request::error::{Error, Refusal, RequestError, SubscriptionError};
 pub use request::pending::Pending;
 pub use request::request_id::RequestId;
 pub use run::{Copies, Inspection, RestoreError, Restored};

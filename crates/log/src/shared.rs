@@ -31,7 +31,7 @@ pub fn refused_for_now(why: impl std::fmt::Display) -> Error {
 /// Appends a value in format 2, and verifies that it is read back unchanged.
 pub fn encode<T: Serialize + DeserializeOwned>(value: &T, out: &mut Vec<u8>) -> Result<(), Error> {
     encode_command(value, out)
-        .map_err(|error| Error::Refused(format!("the value cannot be stored: {error}")))
+        .map_err(|error| Error::Refused(format!("the value cannot be stored: {error}").into()))
 }
 
 /// Reads what [`encode`] wrote.

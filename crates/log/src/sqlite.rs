@@ -227,7 +227,8 @@ impl<T: Tables> DiskState for Sqlite<T> {
     }
 
     fn apply(&mut self, command: T::Command, entry: &Entry) -> Result<T::Answer, StorageError> {
-        // A caller that knows no stamps, such as a state around this one, gets this program's rules.
+        // A caller that knows no stamps, such as a state around this one, gets this program's
+        // rules.
         let entry = *entry;
         let stamp = entry.stamping.map_or(Some(self.stamp), |stamping| stamping.stamp);
         let seed = entry.stamping.map(|stamping| stamping.seed);

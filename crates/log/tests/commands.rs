@@ -94,7 +94,10 @@ fn long_commands_are_executed_and_too_long_ones_refused() {
         );
     }
     let refused = logs[0].propose(Command::Text("x".repeat(MAX_PROPOSAL))).wait();
-    assert!(matches!(&refused, Err(Error::Refused(why)) if why.contains("at most")), "{refused:?}");
+    assert!(
+        matches!(&refused, Err(Error::Refused(why)) if why.to_string().contains("at most")),
+        "{refused:?}"
+    );
 }
 
 #[test]

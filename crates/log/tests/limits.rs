@@ -19,7 +19,7 @@ fn proposals_wait_for_a_log_that_makes_progress_and_are_refused_by_one_that_does
     logs[1].close().wait().expect("it ends");
     let refused = flood().pop().expect("there are some").wait();
     assert!(
-        matches!(&refused, Err(Error::Refused(why)) if why.contains("no progress")),
+        matches!(&refused, Err(Error::Refused(why)) if why.to_string().contains("no progress")),
         "{refused:?}"
     );
     assert!(refused.is_err_and(|error| error.is_transient()));

@@ -104,7 +104,7 @@ fn the_thread_of_a_local_replica_never_blocks() {
     let waiting = increment(&log);
     let [.., refused] = [(); 3].map(|()| log.propose(Command::Text("x".repeat(MAX_QUEUED / 3))));
     assert!(
-        matches!(refused.wait(), Err(Error::Refused(why)) if why.contains("this thread runs a replica"))
+        matches!(refused.wait(), Err(Error::Refused(why)) if why.to_string().contains("this thread runs a replica"))
     );
     drop(replica);
     assert_eq!([waiting.wait(), increment(&log).wait()], [Err(Error::Closed), Err(Error::Closed)]);

@@ -121,7 +121,7 @@ fn ids_expire_and_stop_a_program_that_keeps_no_answers() {
     let other = Log::<Sum<false>>::open(configs[2].clone()).wait().expect("it takes part");
     let keeping = keeping.map(|log| log.wait().expect("it takes part"));
     assert!(
-        matches!(other.submit_once(&id, ()).wait(), Err(RequestError::NotExecuted(Error::Refused(why))) if why.contains("ANSWERS"))
+        matches!(other.submit_once(&id, ()).wait(), Err(RequestError::NotExecuted(Error::Refused(why))) if why.to_string().contains("ANSWERS"))
     );
     assert_eq!(keeping[0].submit_once(&id, ()).wait(), Ok(1));
     assert!(

@@ -42,7 +42,9 @@ fn close<const V: u16>(logs: &[Log<Sum<V>>]) -> Result<(), Error> {
 
 fn assert_refuses_new_command(log: &Log<Sum<2>>) {
     let proposed = log.propose(NEW_COMMAND).wait().expect_err("it is too early");
-    assert!(matches!(&proposed, Error::Refused(why) if why.contains("needs version 2")));
+    assert!(
+        matches!(&proposed, Error::Refused(why) if why.to_string().contains("needs version 2"))
+    );
 
     let submitted = log.submit(NEW_COMMAND).wait().expect_err("it is too early");
     assert!(submitted.is_transient() && submitted.is_not_executed(), "{submitted}");

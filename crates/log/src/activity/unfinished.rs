@@ -11,7 +11,7 @@
 //! `run INCARNATION`.
 //!
 //! If the replica finishes the command after all, also in a later run, it removes the file before
-//! it answers. Earlier releases ignore the file.
+//! it answers.
 
 use crate::platform::environment::lock;
 use crate::platform::fs::{FileSystem, parent};

@@ -11,8 +11,8 @@
 //!                        before see it        behind the horizon, and are refused
 //! ```
 //!
-//! Until the log has a tag 2 there is no [`Horizon`], and an id is forgotten when it expires. So
-//! earlier releases take the same decisions on every log that they can read.
+//! Until the log has a tag 2 there is no [`Horizon`], and an id is forgotten when it expires. So a
+//! replay repeats the decisions on a log with tag 1.
 
 use crate::injected_bug::{Bug, injected};
 use crate::request::error::RequestError;

@@ -66,7 +66,8 @@ pub(crate) trait Executor: Sized + Send + 'static {
     const ANSWERS: Answers<Answer<Self>>;
     /// Whether commands may have a [stamp](crate::state::stamp).
     const HAS_STAMPS: bool = false;
-    /// Such a state replays only what a crash has lost, and has no [lineage](crate::deployment::lineage).
+    /// Such a state replays only what a crash has lost, and has no
+    /// [lineage](crate::deployment::lineage).
     const IS_ON_DISK: bool = false;
 
     /// As [`StateMachine::clock_offset`](crate::StateMachine::clock_offset).

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-/// Replaces the first parts of a command after [that time](FORGOTTEN), so that its rest is not taken for a whole
-/// command. No command, tag or verdict begins like this.
+/// Replaces the first parts of a command after [that time](FORGOTTEN), so that its rest is not
+/// taken for a whole command. No command, tag or verdict begins like this.
 pub(super) const DROPPED_PARTS: [u8; 2] = [0xC1, 0];
 
 /// Format 2 stores the names of these fields, and format 1 their order. The optional ones are

@@ -405,7 +405,7 @@ impl<S: Replicated> Machine<S> {
                 Ok(then(self, Ok(answer)))
             }
             Err(Failure::Fault(fault)) if injected(Bug::UndecodableSkipped) => {
-                Ok(then(self, Err(Error::Refused(fault.to_string()).into())))
+                Ok(then(self, Err(Error::Refused(fault.to_string().into()).into())))
             }
             Err(Failure::Fault(fault)) => {
                 self.note_failure(&fault);

@@ -7,7 +7,8 @@
 //! | `read_snapshot` | a majority; on disk also the end of the open batch | the caller's thread |
 //! | `read_stale` | nothing | the replica's thread |
 //!
-//! A worker takes the place of the replica's thread while the state is [lent](crate::apply::machine::Lender).
+//! A worker takes the place of the replica's thread while the state is
+//! [lent](crate::apply::machine::Lender).
 
 use super::{Error, Log, Pending, Replicated, Subscription, running_read};
 use crate::request::Reply;

@@ -1,5 +1,5 @@
-//! A state machine as the replica drives it. For example, the replica tells a typed state where each
-//! slot begins, which a user's [`StateMachine`] never learns.
+//! A state machine as the replica drives it. For example, the replica tells a typed state where
+//! each slot begins, which a user's [`StateMachine`] never learns.
 
 use super::digests::{Digest, DigestJob, StorageDigests};
 use super::founding::FoundingReport;
@@ -31,7 +31,8 @@ pub struct Committed {
 pub enum Milestone {
     /// It has replayed its data directory, and may write to it.
     Opened,
-    /// It begins the log from its initial state: it is about to vote in a new log or to apply slot 0.
+    /// It begins the log from its initial state: it is about to vote in a new log or to apply slot
+    /// 0.
     Founded,
     /// It stops in an orderly way, and still has its data directory.
     Closed,

@@ -1,6 +1,7 @@
 //! The errors of requests.
 
 use crate::meters::Meters;
+use std::fmt;
 
 /// Why a request has no answer. Each variant says whether the command may have been executed.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -18,7 +19,7 @@ pub enum Error {
     /// [needs a later version](crate::State::required_version). It was not executed.
     /// [`is_transient`](Error::is_transient) tells the last two cases from the others.
     #[error("not executed: {0}")]
-    Refused(String),
+    Refused(Refusal),
     /// The command may have been executed: the replica stopped before it knew the outcome, or
     /// installed a snapshot that includes it.
     #[error("unknown whether the command was executed")]
@@ -30,13 +31,36 @@ pub enum Error {
     Panicked(String),
 }
 
-/// Ends the reason of a transient refusal. [`Error`] is exhaustive, so it has no other place for it.
-const TRY_AGAIN: &str = "; try again later";
+/// Why a request was [refused](Error::Refused). One that is made from a text is permanent.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Refusal {
+    reason: Box<str>,
+    is_transient: bool,
+}
+
+impl From<String> for Refusal {
+    fn from(reason: String) -> Refusal {
+        Refusal { reason: reason.into(), is_transient: false }
+    }
+}
+
+impl From<&str> for Refusal {
+    fn from(reason: &str) -> Refusal {
+        reason.to_owned().into()
+    }
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let advice = if self.is_transient { "; try again later" } else { "" };
+        write!(f, "{}{advice}", self.reason)
+    }
+}
 
 impl Error {
     /// A refusal whose cause passes, such as a full queue.
-    pub(crate) fn refused_for_now(why: impl std::fmt::Display) -> Error {
-        Error::Refused(format!("{why}{TRY_AGAIN}"))
+    pub(crate) fn refused_for_now(why: impl fmt::Display) -> Error {
+        Error::Refused(Refusal { reason: why.to_string().into(), is_transient: true })
     }
 
     /// Whether the same request may succeed later, at this replica or another one. Unless it
@@ -48,7 +72,7 @@ impl Error {
     pub fn is_transient(&self) -> bool {
         match self {
             Error::Failed(_) | Error::Closed | Error::Unknown => true,
-            Error::Refused(why) => why.ends_with(TRY_AGAIN),
+            Error::Refused(refusal) => refusal.is_transient,
             Error::Panicked(_) => false,
         }
     }
@@ -178,4 +202,18 @@ pub enum SubscriptionError {
         /// The message of the decoder.
         why: String,
     },
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_text_of_a_refusal_does_not_make_it_transient() {
+        let transient = Error::refused_for_now("it is full");
+        let permanent = Error::Refused("it is full; try again later".into());
+
+        assert_eq!(transient.to_string(), permanent.to_string());
+        assert_eq!([transient, permanent].map(|error| error.is_transient()), [true, false]);
+    }
 }

@@ -110,7 +110,8 @@ pub(crate) struct Requests<A> {
     /// Memory for the record that is submitted.
     record: Vec<u8>,
     sweep_at: u64,
-    /// The real ones are [in another thread](crate::apply::machine::Lender), and these only hold their place.
+    /// The real ones are [in another thread](crate::apply::machine::Lender), and these only hold
+    /// their place.
     pub(crate) are_lent: bool,
 }
 

@@ -86,7 +86,7 @@ impl ProposedVersion {
         let needs = format!("the command needs version {required}");
         let cause = match self.choice {
             _ if required > self.newest => {
-                return Error::Refused(format!("{needs}, but `VERSION` is {}", self.newest));
+                return Error::Refused(format!("{needs}, but `VERSION` is {}", self.newest).into());
             }
             Choice::Fixed(version) => format!("`Config::propose_as` is {version}"),
             Choice::Agreed(version) => format!("a replica understands only {version}"),

@@ -7,7 +7,8 @@ use crate::program_id::ProgramId;
 use crate::remedies::{ACCEPT_CHANGED_RESULTS, ASSUME_UNANSWERED};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// The run after an abort [leaves the command out](crate::deployment::aborted), whatever its program.
+/// The run after an abort [leaves the command out](crate::deployment::aborted), whatever its
+/// program.
 const AFTER_ABORT: &str = if cfg!(panic = "abort") {
     " (after an abort, the first start stops with this error, and the second one goes on)"
 } else {

@@ -1,5 +1,5 @@
-//! How the machine follows its [lineage](crate::deployment::lineage) while it runs. For example, it asks an
-//! authority for the hash of its answers, and then lets the own answers pass.
+//! How the machine follows its [lineage](crate::deployment::lineage) while it runs. For example, it
+//! asks an authority for the hash of its answers, and then lets the own answers pass.
 
 use super::Machine;
 use crate::apply::entries::first_index;

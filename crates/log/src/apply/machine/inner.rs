@@ -1,5 +1,5 @@
-//! The calls that the replica makes of a typed state. For example, `apply` answers a read or executes
-//! a record.
+//! The calls that the replica makes of a typed state. For example, `apply` answers a read or
+//! executes a record.
 
 use super::Machine;
 use crate::activity::Activity;
@@ -84,8 +84,8 @@ impl<S: Replicated> InnerMachine for Machine<S> {
         self.executor.set_clock_offset(offset);
     }
 
-    /// A state sees the time only in its commands. But a replica that has been away needs it to date
-    /// its attempts, and takes any read as the sign that it has it.
+    /// A state sees the time only in its commands. But a replica that has been away needs it to
+    /// date its attempts, and takes any read as the sign that it has it.
     fn reads_need_time(&self) -> bool {
         !matches!(self.requests.borrow().catch_up, CatchUp::Level | CatchUp::Passed | CatchUp::Done)
     }

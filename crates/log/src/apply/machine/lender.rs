@@ -1,5 +1,6 @@
 //! Keeps a large or slow state from stopping the votes. The replica's calls of such a state go into
-//! a [`DeferredCalls`], and the whole machine is lent to a worker that makes them in the same order.
+//! a [backlog](DeferredCalls), and the whole machine is lent to a worker that makes them in the same
+//! order.
 //!
 //! ```text
 //!   replica   slot 7 ─ lend ─ wait 2 ms ─ vote ─ slot 8 ─ vote ─ take back ─ submit ─ lend ─ ..

@@ -1,5 +1,5 @@
-//! How the machine leaves a command out, and carries out the [verdicts](crate::deployment::panics) in the
-//! log. For example, it undoes a command that is void although it has not panicked here.
+//! How the machine leaves a command out, and carries out the [verdicts](crate::deployment::panics)
+//! in the log. For example, it undoes a command that is void although it has not panicked here.
 
 use super::Machine;
 use crate::apply::executor::{Executor, Replicated};

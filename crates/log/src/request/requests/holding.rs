@@ -1,5 +1,5 @@
-//! What waits for other replicas. An answer passes the [gate](crate::deployment::gate) first, and then
-//! waits for the verdicts on commands that have panicked.
+//! What waits for other replicas. An answer passes the [gate](crate::deployment::gate) first, and
+//! then waits for the verdicts on commands that have panicked.
 
 use super::Requests;
 use crate::deployment::gate::Intake;
