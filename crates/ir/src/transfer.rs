@@ -29,7 +29,7 @@
 //! Passes: `flat` puts helpers in their place, replaces patterns with the help of `patterns`, and
 //! renames closures' parameters apart; `trend` finds
 //! what a formula does when outputs are set, with the help of `conditions` and `growing`; `handed`
-//! and `owners` find what handing outputs on may break; [`transfers`] puts them together.
+//! and `owners` find what handing outputs on may break; [`Typed::transfers`] combines them.
 //!
 //! Worked example:
 //! `s.forall_pairs(|i, j| implies(s[i].decision().is_some() && s[j].decision().is_some(),
@@ -115,11 +115,6 @@ impl fmt::Display for Transfer {
 
 fn is_claim(kind: &SpecKind) -> bool {
     matches!(kind, SpecKind::Property | SpecKind::Termination | SpecKind::Invariant(_))
-}
-
-/// [`Typed::forwards_outputs`]; false if the algorithm is ill-typed.
-pub fn passes_on(algorithm: &heardof_model::ir::Algorithm) -> bool {
-    Typed::new(algorithm).is_ok_and(|typed| typed.forwards_outputs())
 }
 
 /// Whether the commands forward the outputs of a finished process, and a process that receives them

@@ -15,7 +15,6 @@ use crate::versions::{Decodes, Versions};
 use crate::{instances, long_lived};
 use heardof_core::assumptions::{self, Assumption, Guarantee, Kind};
 use heardof_core::describe::{Described, describe};
-use heardof_core::ir::transfer::passes_on;
 use heardof_core::ir::typed::Typed;
 use heardof_core::trace::Header;
 use heardof_core::value::digest_bytes;
@@ -266,7 +265,7 @@ impl<P: Described> Builder<P> {
             return Err(failed("`record` needs a long-lived algorithm: call `start`"));
         }
 
-        checked.extensions.withholds_outputs = !passes_on(&checked.typed.source);
+        checked.extensions.withholds_outputs = !checked.typed.forwards_outputs();
         checked.allows_rotation = Node::<P>::allows_rotation(&checked.typed);
         Ok(checked)
     }
