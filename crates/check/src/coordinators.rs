@@ -16,7 +16,7 @@ use heardof_core::machine::Interpreted;
 use heardof_core::{Datum, Pid};
 
 /// The most sequences for one number of processes and one value of the parameters.
-pub const MAX_SCHEDULES: usize = 4096;
+pub(crate) const MAX_SCHEDULES: usize = 4096;
 
 /// If the coordinator of `algorithm` is arbitrary, or if it has late messages or restarts: the
 /// machine that the checker explores instead. The runs of violations are runs of that machine.

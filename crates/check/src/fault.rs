@@ -37,7 +37,7 @@ use heardof_lean::LeanSort;
 use signed::{Forger, TooMany};
 
 /// The most forgeries of a round that are enumerated.
-pub const FORGERIES_LIMIT: usize = 64;
+pub(crate) const FORGERIES_LIMIT: usize = 64;
 
 /// What is fixed about faults during an exploration.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -221,7 +221,7 @@ pub fn size(sort: &Sort, bounds: &Bounds) -> u128 {
 }
 
 /// What forged messages are drawn from, in words; `None` where there are none.
-pub fn drawn_from(a: &Algorithm, fault: &Fault) -> Option<String> {
+pub(crate) fn drawn_from(a: &Algorithm, fault: &Fault) -> Option<String> {
     const SHOWN: usize = 8;
     if fault.is_benign() {
         return None;

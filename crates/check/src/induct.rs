@@ -150,7 +150,7 @@ pub fn assess_induction(
     }
     coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
     coverage.doubt_all(a, |_| with_inputs.is_empty() && incomplete.is_none(), Reason::NoInputs);
-    let runs_end = incomplete.is_none() && crate::runs_end(machine).is_some();
+    let runs_end = incomplete.is_none() && crate::ending::runs_end(machine).is_some();
     coverage.doubt_all(a, |_| runs_end, Reason::RunsEnd);
     // Each function is inductive relative to all invariants, so one violation undermines the
     // others.

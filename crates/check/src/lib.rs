@@ -13,7 +13,7 @@
 //!   predicates and thresholds
 //! * `step`, `joint`: one round of the whole system, as a product of the distinct outcomes of its
 //!   processes
-//! * [`induction`]: every state that satisfies the invariants, reachable or not, through one round
+//! * [`induction()`]: every state that satisfies the invariants, reachable or not, through one round
 //! * [`fault`]: what may be heard instead of what was sent
 //! * `explore`, `live`: everything reachable; leads-to under good phases
 //! * `diagram`: the same safety on sets of states, where that is faster
@@ -69,7 +69,6 @@ mod walk;
 mod work;
 
 pub use counterexample::{Counterexample, Round};
-pub use ending::runs_end;
 pub use induct::{InductionFigures, InductionReport, assess_induction, induction};
 pub use limits::{Interrupt, Limit};
 pub use options::{CheckError, Options, Values};

@@ -5,7 +5,6 @@ pub use crate::error::CheckError;
 use crate::domain::{self, Widened};
 use crate::fault::possible;
 use crate::hash::{FastMap, members};
-use crate::inputs::Inputs;
 use crate::limits::{self, MAX_PHASES, MAX_VALUES};
 use crate::predicate::set_of;
 use crate::roles::{Groups, arrangements, has_sizes};
@@ -120,7 +119,7 @@ impl Options {
     /// The smallest n at which the constraint on parameters and the predicates of every round admit
     /// a fault that is not benign, if it is small enough to be looked at unasked: below, nothing
     /// can go wrong that could not go wrong without it.
-    pub fn first_faulty(
+    pub(crate) fn first_faulty(
         &self,
         machine: &dyn Machine,
         facts: &Facts,
@@ -412,29 +411,23 @@ pub fn requests(a: &Algorithm, facts: &Facts, bounds: &Bounds) -> Result<Vec<Dat
     Ok(all)
 }
 
-/// Every input vector, up to renaming of the processes outside `apart`. Byzantine processes have no
-/// input: the first value stands for it.
-pub fn configurations(
-    sort: &Sort,
-    bounds: &Bounds,
-    apart: u64,
-    byzantine: u64,
-) -> Result<Vec<Vec<Datum>>, CheckError> {
-    Ok(Inputs::new(sort, bounds, &Groups::one(bounds.n), apart, byzantine)?.iter().collect())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::inputs::Inputs;
 
     #[test]
     fn interchangeable_inputs_are_sorted() {
         let bounds = Bounds { n: 4, values: 2, phases: 1, nat: 4 };
-        assert_eq!(configurations(&Sort::Bool, &bounds, 0, 0).unwrap().len(), 5);
-        assert_eq!(configurations(&Sort::Bool, &bounds, 0b1111, 0).unwrap().len(), 16);
-        assert_eq!(configurations(&Sort::Bool, &bounds, 0, 0b1000).unwrap().len(), 4);
-        assert_eq!(configurations(&Sort::Bool, &bounds, 0b0110, 0b1010).unwrap().len(), 2 * 2);
-        assert_eq!(configurations(&Sort::Word("u64"), &bounds, 0b0010, 0).unwrap().len(), 2 * 4);
-        assert!(configurations(&Sort::Text, &bounds, 0, 0).is_err());
+        let count = |sort: &Sort, apart, byzantine| {
+            let inputs = Inputs::new(sort, &bounds, &Groups::one(bounds.n), apart, byzantine);
+            inputs.ok().map(|inputs| inputs.iter().count())
+        };
+        assert_eq!(count(&Sort::Bool, 0, 0), Some(5));
+        assert_eq!(count(&Sort::Bool, 0b1111, 0), Some(16));
+        assert_eq!(count(&Sort::Bool, 0, 0b1000), Some(4));
+        assert_eq!(count(&Sort::Bool, 0b0110, 0b1010), Some(2 * 2));
+        assert_eq!(count(&Sort::Word("u64"), 0b0010, 0), Some(2 * 4));
+        assert_eq!(count(&Sort::Text, 0, 0), None);
     }
 }

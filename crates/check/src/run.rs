@@ -40,7 +40,7 @@ use heardof_core::history::MAX_POSSIBILITIES;
 use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
-use heardof_core::{Datum, Pid, Set, Sort};
+use heardof_core::{Datum, Sort};
 use heardof_lean::LeanSort;
 
 /// The figures of one size and one value of the parameters.
@@ -662,9 +662,4 @@ pub(crate) fn too_large(a: &Algorithm, n: usize, halt: Halt) -> CheckError {
         Halt::Spec(spec, why) => CheckError::Stuck { function: a.specs[spec].name.clone(), why },
         Halt::Function(function, why) => CheckError::Stuck { function: function.into(), why },
     }
-}
-
-/// A set of process ids from a list of numbers: for tests and printed runs.
-pub fn pids(numbers: &[usize]) -> Set<Pid> {
-    numbers.iter().map(|k| Pid::new(*k)).collect()
 }

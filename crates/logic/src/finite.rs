@@ -53,15 +53,15 @@ use std::ops::Range;
 use std::time::Duration;
 
 /// How many subterms, counted once for each choice of their variables, an expansion may have.
-pub const MOST_TERMS: usize = 400_000;
+pub(crate) const MOST_TERMS: usize = 400_000;
 /// What it takes on an idle machine to expand a term.
 const TERM: Duration = Duration::from_micros(1);
 /// How many entries a table may have.
-pub const MOST_ENTRIES: usize = 20_000;
+pub(crate) const MOST_ENTRIES: usize = 20_000;
 /// How many members a sort may have whose subsets are enumerated.
-pub const MOST_MEMBERS_FOR_SUBSETS: u32 = 6;
+pub(crate) const MOST_MEMBERS_FOR_SUBSETS: u32 = 6;
 /// How many different numbers are tried.
-pub const MOST_NUMBERS: usize = 64;
+pub(crate) const MOST_NUMBERS: usize = 64;
 
 /// The neighbours of numerals below this bound are tried.
 const NUMERAL_BOUND: u64 = 1 << 40;

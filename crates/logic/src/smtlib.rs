@@ -35,7 +35,7 @@ use crate::term::{Term, Terms};
 use std::fmt;
 
 /// How many terms a file may have once its definitions are put in place.
-pub const MOST_TERMS: usize = 1 << 18;
+pub(crate) const MOST_TERMS: usize = 1 << 18;
 
 /// The largest numeral and factor, so that no sum of theirs can overflow.
 pub const LARGEST_NUMBER: i64 = 1 << 24;
@@ -118,11 +118,9 @@ pub fn read(text: &str) -> Result<Script> {
     reader.finish()
 }
 
-/// Reads one formula in the scope of `declarations`: for tests and for short questions.
-///
-/// # Errors
-/// Where something is not understood.
-pub fn read_one(declarations: &str, formula: &str) -> Result<Script> {
+/// Reads one formula in the scope of `declarations`.
+#[cfg(test)]
+pub(crate) fn read_one(declarations: &str, formula: &str) -> Result<Script> {
     read(&format!("{declarations}\n(assert {formula})"))
 }
 

@@ -46,7 +46,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 /// The longest answer that is read, in bytes.
-pub const LONGEST_ANSWER: usize = 64 << 20;
+pub(crate) const LONGEST_ANSWER: usize = 64 << 20;
 
 /// How long z3 takes on an idle machine for one unit of the resources that it counts, on average
 /// over the proofs of the catalogue.
@@ -80,7 +80,7 @@ pub enum Brand {
 
 impl Brand {
     /// The oldest version that has been tried.
-    pub fn oldest(self) -> Version {
+    pub(crate) fn oldest(self) -> Version {
         match self {
             Brand::Z3 => Version([4, 8, 12]),
             Brand::Cvc5 => Version([1, 0, 3]),
@@ -240,10 +240,6 @@ impl Solver {
         self.introduce(options);
     }
 
-    /// Which solver it is.
-    pub fn brand(&self) -> Brand {
-        self.brand
-    }
     /// Its version.
     pub fn version(&self) -> Version {
         self.version

@@ -72,7 +72,7 @@ impl Row {
         self.kills.first()
     }
     /// Judged everywhere, killed nowhere.
-    pub fn is_survivor(&self) -> bool {
+    pub(crate) fn is_survivor(&self) -> bool {
         self.kills.is_empty() && self.undecided.is_empty()
     }
 }

@@ -37,8 +37,7 @@ pub mod vacuity;
 pub mod ways;
 pub mod witness;
 
-pub use heardof_logic::keys;
 pub use heardof_logic::{
-    clause, clock, effort, finite, ground, limit, sexp, smtlib, solve, solver, term,
+    clause, clock, effort, finite, ground, keys, limit, sexp, smtlib, solve, solver, term,
 };
 use heardof_logic::{eliminate, pieces};

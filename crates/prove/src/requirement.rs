@@ -13,7 +13,7 @@ use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The start of the name of a condition that a component requires.
-pub const COMPONENT: &str = "component/";
+pub(crate) const COMPONENT: &str = "component/";
 
 /// What a condition, or the lack of one, is about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

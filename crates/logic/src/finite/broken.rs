@@ -14,7 +14,7 @@ use heardof_lean::{LeanCollect, LeanSort};
 use std::collections::BTreeMap;
 
 /// How many choices for `∃` are explained.
-pub const MOST_CHOICES: usize = 3;
+pub(crate) const MOST_CHOICES: usize = 3;
 
 /// A part of a formula that is false, and where.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]

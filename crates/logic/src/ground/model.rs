@@ -187,7 +187,7 @@ impl Model {
             .unwrap_or(table.map_or(0, |table| table.default))
     }
     /// Whether the solver has given an application another process than its equation demands.
-    pub fn misplaces(&mut self, terms: &Terms, term: Term) -> bool {
+    pub(crate) fn misplaces(&mut self, terms: &Terms, term: Term) -> bool {
         let Some((key, arguments)) = application(terms, term) else { return false };
         let arguments: Vec<Value> = arguments.into_iter().map(|a| self.value(terms, a)).collect();
         self.inverted(key, &arguments).is_some_and(|process| process != self.value(terms, term))

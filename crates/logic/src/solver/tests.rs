@@ -95,7 +95,7 @@ fn a_refused_command_is_an_error() {
         let error = solver.check().expect_err("nothing is called so").to_string();
         assert!(error.contains("nowhere"), "{error}");
         // z3 goes on, cvc5 has ended.
-        match solver.brand() {
+        match solver.brand {
             Brand::Z3 => assert_eq!(solver.check(), Ok(Answer::Sat)),
             Brand::Cvc5 => assert!(matches!(solver.check(), Err(SolverError::Died { .. }))),
         }

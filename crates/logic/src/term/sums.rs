@@ -85,7 +85,7 @@ impl Terms {
     }
 
     /// Whether `formula` is the definition of a summand.
-    pub fn defines_summand(&self, formula: Term) -> bool {
+    pub(crate) fn defines_summand(&self, formula: Term) -> bool {
         self.sums.iter().any(|sum| sum.definition == formula)
     }
 }

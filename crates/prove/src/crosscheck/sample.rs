@@ -176,7 +176,7 @@ impl<'a> Sampler<'a> {
     }
 
     /// A value in which one field of a struct is drawn again. Any other value is replaced.
-    pub fn mutated(&mut self, sort: &Sort, value: &Datum) -> Datum {
+    pub(crate) fn mutated(&mut self, sort: &Sort, value: &Datum) -> Datum {
         match (sort, value) {
             (Sort::Struct(_, fields), Datum::Struct(name, names, values)) if !fields.is_empty() => {
                 let (mut values, field) = (values.to_vec(), self.below(fields.len()));
