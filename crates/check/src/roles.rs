@@ -22,6 +22,7 @@ pub(crate) struct Groups {
 
 impl Groups {
     /// `n` processes without roles.
+    #[cfg(test)]
     pub(crate) fn one(n: usize) -> Groups {
         Groups::of(&Datum::Unit, n)
     }

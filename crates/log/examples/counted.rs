@@ -24,7 +24,7 @@ const USAGE: &str = "expected DIRECTORY slots|stable_log bytes|structs IN-FLIGHT
 const MEMBERS: usize = 3;
 const COMMAND_BYTES: usize = 128;
 /// After so many commands, the replica that proposes them leads.
-const SETTLE_COMMANDS: u64 = 20 * heardof_log::WINDOW;
+const SETTLE_COMMANDS: u64 = 20 * heardof_log::internal::WINDOW;
 /// A cluster that needs more turns for one step is stuck.
 const MAX_TURNS: u32 = 1_000_000;
 

@@ -4,7 +4,7 @@
 mod harness;
 
 use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER, Operation};
-use heardof_log::{Config, Protocol, ReplicaHandle, Start, StateMachine};
+use heardof_log::{Config, Protocol, ReplicaHandle, StateMachine};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, LazyLock};
 
@@ -80,9 +80,8 @@ impl Protocol for Harness {
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     signal_hook::flag::register(signal_hook::consts::SIGTERM, ENDS.clone())?;
     let structs = harness::has_flag("--structs");
-    heardof_log::run_as(
+    heardof_log::run(
         &Config { ends: || ENDS.load(Relaxed), ..harness::config()? },
-        &Start::Member,
         Machine { state: Fold::default(), structs },
         Harness { structs, encoded: vec![] },
     )?;

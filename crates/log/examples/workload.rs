@@ -5,7 +5,8 @@
 
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
-use heardof_log::{Batch, Members, Replica, Setup, StateMachine, WINDOW, fingerprint};
+use heardof_log::internal::{Batch, Replica, WINDOW, fingerprint};
+use heardof_log::{Members, StateMachine};
 use heardof_net::{
     Clients, Cluster, SHORTEST_SLEEP, ServeOptions, Service, reserve_addresses, serve, unix_time,
 };
@@ -20,6 +21,7 @@ const TOGETHER: usize = 300;
 /// Each has one request under way.
 const CLIENTS: u32 = 9_600;
 const SECONDS: u64 = 5;
+const TIMEOUT: Duration = Duration::from_millis(50);
 /// How long the leader may be silent, in nanoseconds: it does not stop.
 const PATIENCE: u64 = 1_000_000_000;
 
@@ -163,10 +165,8 @@ impl Service<SlotVoting<Batch>> for Host<'_> {
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     // No client comes from elsewhere, so the second address of each replica is not used.
     let addresses = reserve_addresses(3)?;
-    let cluster = &Cluster::parse(
-        "workload",
-        &Members::first(&addresses, &addresses).cluster_file(Setup::TIMEOUT),
-    )?;
+    let cluster =
+        &Cluster::parse("workload", &Members::first(&addresses, &addresses).cluster_file(TIMEOUT))?;
     let behind = &Default::default();
     let (total, done) = (&AtomicU64::new(u64::MAX), &AtomicU64::new(0));
     let run = |me: usize| {

@@ -1,5 +1,5 @@
 //! Operates a cluster from outside: members, leadership, snapshots, backups and certificates. Any
-//! replica accepts requests. If the replicas have a secret ([`Setup::secret`](crate::Setup)), the
+//! replica accepts requests. If the replicas have a secret ([`Config::secret`]), the
 //! caller must know it.
 
 mod operations;
@@ -7,7 +7,7 @@ mod operations;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use operations::read_answers;
 
-use crate::cluster::members::{CHANGE_TIMEOUT, Change, Member, Members};
+use crate::cluster::members::{CHANGE_TIMEOUT, Change, Members};
 use crate::config::redacted;
 use crate::message::{self, Envelope, Message, hello};
 use crate::progress::{Heartbeat, Progress};
@@ -15,7 +15,6 @@ use crate::{Config, Location};
 use heardof_net::{Address, Deadline, NetError};
 use std::fmt;
 use std::io;
-use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
@@ -192,27 +191,17 @@ fn repeat(
     change: Change,
 ) -> io::Result<Members> {
     let mut others = others.into_iter().chain([first.clone()]).cycle();
-    let (mut at, mut has_failed) = (first.clone(), false);
+    let mut at = first.clone();
     while has_time() {
         match ask(&at, &change.request()) {
             Ok(text) => match (Members::parse(&text), text.split_once(' ')) {
                 (Some(members), _) if change.is_done(&members) => return Ok(members),
                 (_, Some(("error", why))) => return Err(io::Error::other(why.to_string())),
-                (_, Some(("ask", leader))) => {
-                    // If the leader is down, the next election may need the vote of the replica
-                    // that waits here.
-                    let known = has_failed.then(|| Members::parse(&ask(&at, "").ok()?)).flatten();
-                    if let Some(members) =
-                        known.filter(|members| change.is_done_at_follower(members))
-                    {
-                        return Ok(members);
-                    }
-                    at = leader.parse().unwrap_or(at);
-                }
+                (_, Some(("ask", leader))) => at = leader.parse().unwrap_or(at),
                 // The change has just begun.
                 _ => {}
             },
-            Err(_) => (at, has_failed) = (others.next().unwrap_or(at), true),
+            Err(_) => at = others.next().unwrap_or(at),
         }
         std::thread::park_timeout(PAUSE);
     }
@@ -223,75 +212,30 @@ fn repeat(
     ))
 }
 
-/// The members, as the replica at this address knows them.
-///
-/// # Errors
-/// If no replica answers there.
-pub fn members(access: &Access, client_address: SocketAddr) -> io::Result<Members> {
-    Admin::new(access, client_address.into()).members()
-}
-
-/// Adds a replica and returns the new members. An existing member with the same address stays
-/// unchanged: see [`Member::life`].
-///
-/// The new member counts towards the majority at once. Prefer [`join`](crate::join), which adds a
-/// replica only after it has caught up.
-///
-/// # Errors
-/// If no replica answers, or the request is refused.
-pub fn join(access: &Access, client_address: SocketAddr, member: Member) -> io::Result<Members> {
-    Admin::new(access, client_address.into()).change(Change::Add(member))
-}
-
-/// Removes the replica with this address.
-///
-/// # Errors
-/// If no replica answers, or the request is refused.
-pub fn remove(
-    access: &Access,
-    client_address: SocketAddr,
-    peer: SocketAddr,
-) -> io::Result<Members> {
-    Admin::new(access, client_address.into()).remove(&peer.to_string())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn at_a_frozen_leader_a_change_is_confirmed_by_a_follower_or_fails_in_time() {
+    fn at_a_frozen_leader_a_removal_fails_in_time() {
         let follower: Address = "127.0.0.1:1".parse().expect("an address");
-        let at = |port| SocketAddr::from(([127, 0, 0, 1], port));
-        let member = |life| Member { peer: at(3), door: at(4), life };
-        let known = Members { epoch: 1, list: vec![member(7)] };
-        for (case, change, is_confirmed) in [
-            ("this incarnation was added", Change::Add(member(7)), true),
-            ("the follower may have missed a removal", Change::Add(member(8)), false),
-            ("the follower may have missed a join", Change::Remove(at(5)), false),
-        ] {
-            let timeouts = std::cell::Cell::new(0);
-            let ask = |at: &Address, question: &str| {
-                if *at != follower {
-                    timeouts.set(timeouts.get() + 1);
-                    return Err(io::ErrorKind::TimedOut.into());
-                }
-                Ok(if question.is_empty() { known.to_string() } else { "ask 127.0.0.1:2".into() })
-            };
-            let answer = repeat(
-                &follower,
-                vec![],
-                ask,
-                || PATIENCE * timeouts.get() < CHANGE_TIMEOUT,
-                change,
-            )
-            .map_err(|error| error.kind());
-            let expected = if is_confirmed {
-                (Ok(known.clone()), PATIENCE)
-            } else {
-                (Err(io::ErrorKind::TimedOut), CHANGE_TIMEOUT)
-            };
-            assert_eq!((answer, PATIENCE * timeouts.get()), expected, "{case}");
-        }
+        let timeouts = std::cell::Cell::new(0);
+        let ask = |at: &Address, question: &str| {
+            if *at != follower {
+                timeouts.set(timeouts.get() + 1);
+                return Err(io::ErrorKind::TimedOut.into());
+            }
+
+            // The follower may have missed the join, so its members confirm nothing.
+            let known = Members { epoch: 1, list: vec![] };
+            Ok(if question.is_empty() { known.to_string() } else { "ask 127.0.0.1:2".into() })
+        };
+
+        let has_time = || PATIENCE * timeouts.get() < CHANGE_TIMEOUT;
+        let removal = Change::Remove(([127, 0, 0, 1], 5).into());
+        let answer = repeat(&follower, vec![], ask, has_time, removal);
+
+        assert_eq!(answer.map_err(|error| error.kind()), Err(io::ErrorKind::TimedOut));
+        assert_eq!(PATIENCE * timeouts.get(), CHANGE_TIMEOUT);
     }
 }

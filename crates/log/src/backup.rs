@@ -1,4 +1,4 @@
-//! The file of a backup: a [snapshot](crate::Replica::snapshot) in records, which is written and
+//! The file of a backup: a [snapshot](crate::replica::Replica::snapshot) in records, which is written and
 //! read as a stream.
 //!
 //! ```text

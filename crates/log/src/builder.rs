@@ -1,4 +1,4 @@
-//! Starts a replica with settings that a [`Config`] cannot hold.
+//! Starts, restores, recovers or inspects a replica.
 
 mod import;
 
@@ -324,7 +324,7 @@ impl Builder {
         launcher.into_local(&self.start).map(|replica| (replica, pending))
     }
 
-    /// [Recovers](crate::recover) the folder of a log that began with this state, as
+    /// [Recovers](Builder::recover_machine) the folder of a log that began with this state, as
     /// [`Log::recover`] does.
     ///
     /// # Errors
@@ -346,29 +346,26 @@ impl Builder {
     /// slots. Nothing is changed then.
     pub fn recover_with<S: Replicated>(self, copies: Copies, state: S) -> Result<u64, Error> {
         crate::handle::with_machine(&self.settings, state, |machine| {
-            crate::run::recover_boxed(&self.settings, &copies, BoxedMachine::new(machine))
+            crate::run::recover(&self.settings, &copies, BoxedMachine::new(machine))
         })
     }
 
-    /// Like [`recover`](Builder::recover), for a machine that is to be [run](Builder::run).
+    /// Makes the replica in the data directory the only member, after most others are lost for good,
+    /// for a machine that is to be [run](Builder::run). Commands that neither it nor one of the
+    /// `copies` has stored are lost. No replica may run meanwhile. Returns how many slots were kept.
+    ///
+    /// The cluster gets a new identity. No replica starts from a directory whose recovery was
+    /// interrupted, until this function is called again.
     ///
     /// # Errors
-    /// Those of [`recover`](crate::recover).
-    pub fn recover_machine<S: StateMachine>(self, machine: S) -> Result<u64, NetError> {
-        self.recover_machine_with(Copies::default(), machine)
-    }
-
-    /// Like [`recover_with`](Builder::recover_with), for a machine that is to be
-    /// [run](Builder::run).
-    ///
-    /// # Errors
-    /// Those of that function.
-    pub fn recover_machine_with<S: StateMachine>(
+    /// If the directory has no log of this replica, is in use, or cannot be written. Also those of
+    /// [`recover_with`](Builder::recover_with).
+    pub fn recover_machine<S: StateMachine>(
         self,
         copies: Copies,
         machine: S,
     ) -> Result<u64, NetError> {
-        crate::run::recover_boxed(&self.settings, &copies, BoxedMachine::new(machine))
+        crate::run::recover(&self.settings, &copies, BoxedMachine::new(machine))
     }
 
     /// Describes the data directory of any stopped replica, without changing it. The builder
@@ -380,16 +377,17 @@ impl Builder {
         crate::run::inspect(&self.settings, directory.as_ref())
     }
 
-    /// Replicates `machine` for clients that speak `protocol`, as [`run_as`](crate::run_as) does.
+    /// Replicates `machine` for clients that speak `protocol`, as [`run`](crate::run()) does.
     ///
     /// # Errors
-    /// Those of that function.
+    /// Those of that function. Also if no member answers a joiner, or the state of this replica
+    /// differs from that of a majority.
     pub fn run<S: StateMachine, F: Protocol>(
         self,
         machine: S,
         protocol: F,
     ) -> Result<Served, NetError> {
-        crate::run::run_with(&self.settings.for_new_run(), &self.start, machine, protocol)
+        crate::run::serve(&self.settings.for_new_run(), &self.start, machine, protocol)
     }
 }
 

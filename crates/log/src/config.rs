@@ -12,6 +12,8 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+const DEFAULT_TIMEOUT: Duration = Duration::from_millis(50);
+
 /// The settings of one replica, and the addresses of all.
 #[derive(Clone)]
 pub struct Config {
@@ -24,8 +26,8 @@ pub struct Config {
     pub client_addresses: Vec<Address>,
     /// The [names](Location::name) of the replicas, as far as they have any.
     pub names: Vec<Option<String>>,
-    /// The least time-out of a round. Distant replicas use six round trips if that is more. A leader
-    /// is replaced when it has been silent for four of these.
+    /// The least time-out of a round, 50 ms by default. Distant replicas use six round trips if that
+    /// is more. A leader is replaced when it has been silent for four of these.
     pub timeout: Duration,
     /// The folder in which this replica keeps log, votes and snapshots. Without one, commands
     /// survive as long as a majority does not crash, and the replica
@@ -67,7 +69,7 @@ impl Config {
             peer_addresses: peer_addresses.into_iter().map(Address::from).collect(),
             client_addresses: client_addresses.into_iter().map(Address::from).collect(),
             names: vec![],
-            timeout: Setup::TIMEOUT,
+            timeout: DEFAULT_TIMEOUT,
             storage: None,
             secret: String::new(),
             certificates: None,
@@ -208,83 +210,8 @@ impl fmt::Debug for Config {
     }
 }
 
-impl fmt::Debug for Setup {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Setup").field(&Config::from(self)).finish()
-    }
-}
-
-/// The part of a [`Config`] that replicas at fixed IP addresses need.
-#[derive(Clone)]
-pub struct Setup {
-    /// The index of this replica in the address lists.
-    pub me: usize,
-    /// The addresses for consensus traffic.
-    pub peers: Vec<SocketAddr>,
-    /// The addresses for clients.
-    pub doors: Vec<SocketAddr>,
-    /// See [`Config::timeout`].
-    pub timeout: Duration,
-    /// The folder for this replica's durable state. With `None` the state is only in memory, and is
-    /// lost if all replicas stop at once.
-    pub storage: Option<PathBuf>,
-    /// The secret with which replicas authenticate at the client addresses, so that no client can
-    /// impersonate one; empty for none. It does not protect the peer addresses: without TLS, those
-    /// must be reachable only by replicas.
-    pub secret: String,
-    /// The folder with the certificate of this replica, by [`certificate_names`], and that of the
-    /// authority. All connections are secured then: replicas show each other their certificates,
-    /// clients see them and need none.
-    pub certificates: Option<PathBuf>,
-    /// Returns true to stop the replica. It first answers the commands it has accepted, and hands
-    /// over if it leads.
-    pub ends: fn() -> bool,
-    /// Receives events for the operator.
-    pub tell: fn(&Event),
-}
-
-impl Setup {
-    /// The default leader time-out, 50 ms.
-    pub const TIMEOUT: Duration = Duration::from_millis(50);
-
-    /// Replica `me` of a cluster with the peer addresses `peers` and the client addresses `doors`.
-    /// It runs in memory, in a private network, until it is killed.
-    pub fn new(me: usize, peers: Vec<SocketAddr>, doors: Vec<SocketAddr>) -> Setup {
-        let (timeout, secret) = (Setup::TIMEOUT, String::new());
-        Setup {
-            me,
-            peers,
-            doors,
-            timeout,
-            storage: None,
-            secret,
-            certificates: None,
-            ends: || false,
-            tell: print_if_unsafe,
-        }
-    }
-}
-
-impl From<&Setup> for Config {
-    fn from(setup: &Setup) -> Config {
-        let Setup { me, peers, doors, timeout, storage, secret, certificates, ends, tell } =
-            setup.clone();
-        Config {
-            timeout,
-            storage,
-            secret,
-            certificates,
-            ends,
-            on_event: tell,
-            ..Config::new(me, peers, doors)
-        }
-    }
-}
-
-/// The [names of the certificate](Location::certificate_names) of a replica at these addresses.
-pub fn certificate_names(peer: SocketAddr, door: SocketAddr) -> Vec<String> {
-    Location::plain(peer, door).certificate_names()
-}
+/// The configuration that [`run`](crate::run()) takes.
+pub type Setup = Config;
 
 #[cfg(test)]
 mod tests {
@@ -306,8 +233,7 @@ mod tests {
             };
             assert_eq!((warns(&open), warns(&protected)), (is_reachable, false), "{address}");
         }
-        let setup = Setup { secret: "sesame".into(), ..Setup::new(0, vec![], vec![]) };
         let access = crate::admin::Access::of("sesame", None).expect("no certificate is needed");
-        assert!(!format!("{protected:?} {setup:?} {access:?}").contains("sesame"));
+        assert!(!format!("{protected:?} {access:?}").contains("sesame"));
     }
 }

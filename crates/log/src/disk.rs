@@ -398,7 +398,7 @@ impl Disk {
         // The journal that ends for a snapshot first gets all decisions: the snapshot may fail.
         let may_end = self.needs_snapshot();
         let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
-        let is_continuous = journal.note_with_rounds(replica, &mut self.rounds);
+        let is_continuous = journal.note(replica, &mut self.rounds);
         replica.note_journaled();
         let had_rounds = journal.has_new_rounds();
         let is_last = self.is_closing && replica.snapshot_slot() < replica.applied();
@@ -534,7 +534,7 @@ impl Disk {
     ) -> io::Result<Resumed> {
         let Some((old, _)) = &self.current else { return Ok(vec![]) };
         let (journal, first) =
-            Journal::with_rounds(&self.owner, replica, old.votes().clone(), &self.rounds);
+            Journal::new(&self.owner, replica, old.votes().clone(), &self.rounds);
         if let Err(error) = file.append(&self.files, self.filled.end, &first.bytes) {
             file.discard(&self.files);
             return Err(error);

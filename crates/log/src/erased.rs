@@ -55,7 +55,6 @@ impl InnerMachine for BoxedMachine<'_> {
         fn needs_preview() -> bool;
         fn is_read(command: &[u8]) -> bool;
         fn reads_need_time() -> bool;
-        fn version() -> u32;
         fn program_version() -> u32;
         fn snapshot(out: &mut Vec<u8>);
         fn freeze() -> Frozen;

@@ -152,7 +152,7 @@ impl<S: Replicated> Log<S> {
         }
     }
 
-    /// [Recovers](crate::recover) the folder of a log that began with this state, and blocks until
+    /// [Recovers](crate::Builder::recover_machine) the folder of a log that began with this state, and blocks until
     /// that is done.
     ///
     /// # Errors

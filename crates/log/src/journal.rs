@@ -121,17 +121,9 @@ fn read_vote(round: u64, bytes: &[u8]) -> Option<Vote> {
 
 impl Journal {
     /// Starts a journal at the position of `replica` and returns its first write. It belongs with a
-    /// current snapshot.
-    pub fn new<S: InnerMachine>(
-        owner: &Owner,
-        replica: &Replica<S>,
-        votes: BTreeMap<u64, Vote>,
-    ) -> (Journal, Write) {
-        Journal::with_rounds(owner, replica, votes, &StoredRounds::default())
-    }
-
-    /// The same with the rounds of the current segment, so that older journals may be deleted.
-    pub(crate) fn with_rounds<S: InnerMachine>(
+    /// current snapshot. It has the rounds of the current segment, so that older journals may be
+    /// deleted.
+    pub(crate) fn new<S: InnerMachine>(
         owner: &Owner,
         replica: &Replica<S>,
         votes: BTreeMap<u64, Vote>,
@@ -211,12 +203,8 @@ impl Journal {
 
     /// Collects the replica's new entries. Returns false if it has installed another replica's
     /// state, which only a snapshot can store.
-    pub fn note<S: InnerMachine>(&mut self, replica: &mut Replica<S>) -> bool {
-        self.note_with_rounds(replica, &mut StoredRounds::default())
-    }
-
-    /// The same with the rounds that this journal has, so that their values are not written again.
-    pub(crate) fn note_with_rounds<S: InnerMachine>(
+    /// The values of the `rounds` that this journal has are not written again.
+    pub(crate) fn note<S: InnerMachine>(
         &mut self,
         replica: &mut Replica<S>,
         rounds: &mut StoredRounds,
@@ -315,7 +303,8 @@ impl Journal {
 mod tests {
     use super::*;
     use crate::batch::put_command;
-    use crate::{Members, Past, machine::Plain};
+    use crate::replica::Past;
+    use crate::{Members, machine::Plain};
     use heardof_algorithms_log::SlotVoting;
     use heardof_core::Pid;
     use heardof_node::{App, Join};
@@ -326,7 +315,8 @@ mod tests {
         let owner = Owner { cluster: 1, fingerprint: 2, process: Pid::new(0) };
         let seat = Seat { segment: Default::default(), me: Pid::new(0), n: 3 };
         let mut replica = Replica::new(Pid::new(0), 3, 7, Plain::default());
-        let (mut journal, first) = Journal::new(&owner, &replica, BTreeMap::new());
+        let (mut journal, first) =
+            Journal::new(&owner, &replica, BTreeMap::new(), &StoredRounds::default());
         let mut rounds = StoredRounds::default();
 
         // The second value is in no round, and the last one is beyond the search.
@@ -336,7 +326,7 @@ mod tests {
         journal.put_round(&seat, &entry);
         rounds.push(&seat, entry);
         (0..).zip(batches.clone()).for_each(|(slot, batch)| replica.learn(slot, batch));
-        assert!(journal.note_with_rounds(&mut replica, &mut rounds));
+        assert!(journal.note(&mut replica, &mut rounds));
         journal.put_round(&seat, &RoundEntry::default());
 
         let file = [first.bytes, journal.write(&replica).unwrap().bytes].concat();
@@ -351,7 +341,8 @@ mod tests {
         let owner = Owner { cluster: 1, fingerprint: 2, process: Pid::new(0) };
         for (epoch, expected) in [(0, vec![(5, 2)]), (1, vec![])] {
             let mut replica = Replica::new(Pid::new(0), 3, 7, Plain::default());
-            let mut journal = Journal::new(&owner, &replica, BTreeMap::new()).0;
+            let mut journal =
+                Journal::new(&owner, &replica, BTreeMap::new(), &StoredRounds::default()).0;
             let x = Batch::new(7, 1, None, 0, &[]);
             replica.keep(
                 5,
@@ -364,7 +355,7 @@ mod tests {
                     decision: None,
                 },
             );
-            assert!(journal.note(&mut replica));
+            assert!(journal.note(&mut replica, &mut StoredRounds::default()));
             let write = journal.write(&replica).expect("somebody waits");
             // The replicas change while the disk works.
             replica.seat(Pid::new(0), &Members { epoch, list: vec![] });
@@ -376,7 +367,8 @@ mod tests {
     fn only_the_last_vote_of_a_slot_waits_for_a_full_disk() {
         let owner = Owner { cluster: 1, fingerprint: 2, process: Pid::new(0) };
         let mut replica = Replica::new(Pid::new(0), 3, 7, Plain::default());
-        let (mut journal, first) = Journal::new(&owner, &replica, BTreeMap::new());
+        let (mut journal, first) =
+            Journal::new(&owner, &replica, BTreeMap::new(), &StoredRounds::default());
         for round in 1..=100 {
             for slot in 0..2 {
                 let ts = Some(Phase::new(round as usize));
@@ -384,10 +376,10 @@ mod tests {
                     SlotVoting { x: batch(slot), ts, vote: None, ready: false, decision: None };
                 replica.keep(slot, round, &state);
             }
-            assert!(journal.note(&mut replica));
+            assert!(journal.note(&mut replica, &mut StoredRounds::default()));
         }
         learn(&mut replica, 0..1);
-        assert!(journal.note(&mut replica));
+        assert!(journal.note(&mut replica, &mut StoredRounds::default()));
 
         let file = [first.bytes, journal.write(&replica).unwrap().bytes].concat();
         let copies = |value: Batch| {
@@ -422,14 +414,19 @@ mod tests {
         learn(&mut other, 0..begins);
 
         let mut replica = Replica::new(me, 3, 7, Plain::default());
-        let (mut journal, first) = Journal::new(&owner, &replica, BTreeMap::new());
+        let (mut journal, first) =
+            Journal::new(&owner, &replica, BTreeMap::new(), &StoredRounds::default());
         let mut journals = vec![first.bytes];
         learn(&mut replica, 0..10);
-        assert!(journal.note(&mut replica));
+        assert!(journal.note(&mut replica, &mut StoredRounds::default()));
         journals[0].extend(journal.seal(&replica).bytes);
         replica.restore(&other.snapshot()).expect("a snapshot");
-        assert!(!journal.note(&mut replica), "the journal cannot go on");
-        let (mut journal, first) = Journal::new(&owner, &replica, journal.votes().clone());
+        assert!(
+            !journal.note(&mut replica, &mut StoredRounds::default()),
+            "the journal cannot go on"
+        );
+        let (mut journal, first) =
+            Journal::new(&owner, &replica, journal.votes().clone(), &StoredRounds::default());
         journals.push(first.bytes);
         for slot in begins..ends {
             // In half of the slots it had no vote, or another one.
@@ -446,10 +443,10 @@ mod tests {
                     },
                 );
             }
-            assert!(journal.note(&mut replica));
+            assert!(journal.note(&mut replica, &mut StoredRounds::default()));
             learn(&mut replica, slot..slot + 1);
         }
-        assert!(journal.note(&mut replica));
+        assert!(journal.note(&mut replica, &mut StoredRounds::default()));
         journals[1].extend(journal.seal(&replica).bytes);
 
         // It may die again when its disk has a snapshot of before the gap, and nothing older.
@@ -465,7 +462,8 @@ mod tests {
                 Some(ends),
                 "life {lives}: a read must not miss what this replica has voted for"
             );
-            let (journal, first) = Journal::new(&owner, &replica, BTreeMap::new());
+            let (journal, first) =
+                Journal::new(&owner, &replica, BTreeMap::new(), &StoredRounds::default());
             (snapshot, journals) = (Some(replica.snapshot()), vec![first.bytes]);
             drop(journal);
 

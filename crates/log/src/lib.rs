@@ -73,15 +73,13 @@
 //! | test your state under faults | the module `testing` |
 //! | speak your own protocol on its sockets | [`StateMachine`], [`Protocol`], [`run()`] |
 //!
-//! The modules `sqlite` and `testing` need the cargo features of their names. The layers below this
-//! API, such as `Replica` and `Server`, are public too. The feature `doc-internals` documents them.
+//! The modules `sqlite` and `testing` need the cargo features of their names.
 
 mod activity;
 pub mod admin;
 mod apply;
 mod backup;
-#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
-pub mod batch;
+mod batch;
 mod builder;
 mod cluster;
 mod config;
@@ -91,14 +89,12 @@ mod elapsed;
 mod encoding;
 mod erased;
 mod error;
-pub mod events;
+mod events;
 mod handle;
-#[cfg(feature = "canaries")]
-pub mod injected_bug;
-#[cfg(not(feature = "canaries"))]
 mod injected_bug;
-#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
-pub mod journal;
+#[doc(hidden)]
+pub mod internal;
+mod journal;
 mod machine;
 mod message;
 mod meters;
@@ -111,19 +107,14 @@ mod platform;
 mod program_id;
 mod progress;
 mod remedies;
-#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
-pub mod replica;
+mod replica;
 mod request;
 mod run;
-#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
-pub mod server;
-#[doc(hidden)]
-pub mod shared;
+mod server;
 #[cfg(any(test, feature = "testing"))]
-#[doc(hidden)]
-pub mod simulation;
-#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
-pub mod snapshot;
+#[cfg_attr(not(test), allow(dead_code, reason = "`testing` injects only some of the faults"))]
+mod simulation;
+mod snapshot;
 #[cfg(feature = "sqlite")]
 pub mod sqlite;
 mod state;
@@ -133,18 +124,17 @@ mod strings;
 pub use activity::Hang;
 pub use apply::executor::Replicated;
 pub use backup::{Backup, BackupError};
-#[doc(inline)]
 pub use batch::MAX_COMMAND;
 pub use builder::Builder;
 pub use cluster::ClusterId;
 pub use cluster::directory::{Location, identity};
 pub use cluster::formats::{Formats, Release, UnknownRelease};
 pub use cluster::members::{Member, Members};
-pub use config::{Config, Setup, certificate_names};
-pub use events::Event;
+pub use config::{Config, Setup};
+pub use events::{Event, Level};
 pub use handle::{Applied, LocalReplica, Log, MAX_QUEUED, Operation, Stale, Status, Subscription};
 pub use handle::{Watch, is_read_abandoned};
-pub use heardof_net::{Address, SharedThread};
+pub use heardof_net::{Address, NetError, Served, SharedThread};
 pub use heardof_node::{Unproved, UnprovedCause};
 pub use machine::{
     Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece,
@@ -158,31 +148,12 @@ pub use request::Request;
 pub use request::error::{Error, Refusal, RequestError, SubscriptionError};
 pub use request::pending::Pending;
 pub use request::request_id::RequestId;
-pub use run::{Copies, Inspection, RestoreError, Restored};
-pub use run::{Start, join, recover, run, run_as};
-#[doc(inline)]
+pub use run::{Copies, Inspection, RestoreError, Restored, Start, run};
 pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
 #[cfg(any(test, feature = "testing"))]
-#[doc(inline)]
 pub use simulation::testing;
 pub use state::command::MAX_PROPOSAL;
 pub use state::disk_state::{
     Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError, ViewOnDisk,
 };
 pub use state::{Answers, Entry, State};
-
-// A plain `doc(hidden)` would exempt the internals from the check of the API, and from the lint for
-// missing documentation.
-#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
-pub use {
-    batch::Batch,
-    disk::Disk,
-    replica::{Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW},
-    server::Server,
-};
-
-/// Identifies the version of the log. Replicas with another fingerprint are refused.
-#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
-pub fn fingerprint() -> u64 {
-    heardof_core::trace::fingerprint::<heardof_algorithms_log::SlotVoting<Batch>>("log 3")
-}

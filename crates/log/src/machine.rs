@@ -114,11 +114,6 @@ pub trait StateMachine {
     fn reads_need_time(&self) -> bool {
         true
     }
-    /// The command version that the log uses: older replicas, which know no later commands, may
-    /// take part. 0 if the log records none yet.
-    fn version(&self) -> u32 {
-        u32::MAX
-    }
     /// The names that have appeared since the last call and that this replica's clients may
     /// [wait](crate::Protocol::waits) for. `listens` is whether any client waits. Not part of the
     /// replicated state.

@@ -3,8 +3,8 @@
 
 pub(crate) mod founding;
 
-use crate::Disk;
 use crate::config::settings::Settings;
+use crate::disk::Disk;
 use crate::events::{Event, EventSink};
 use crate::platform::environment::Environment;
 use crate::platform::fs::{FileSystem, Mode, parent};

@@ -75,7 +75,6 @@ pub use answers::Answered;
 pub use forwarding::ForwardReason;
 pub(crate) use log::Block;
 pub(crate) use own_storage::CommitTimer;
-pub use reads::CLOCK;
 pub(crate) use reads::{Barrier, RunEnd};
 pub use recovery::{Incarnations, Past, VOTES, Vote};
 pub(crate) use snapshots::HeadSplitter;

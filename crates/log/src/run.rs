@@ -15,8 +15,8 @@ pub use inspection::Inspection;
 pub(crate) use inspection::inspect;
 #[cfg(test)]
 pub(crate) use inspection::inspect_in;
-pub(crate) use recovery::recover_boxed;
-pub use recovery::{Copies, recover};
+pub use recovery::Copies;
+pub(crate) use recovery::recover;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use recovery::{Sources, recover_directory};
 pub(crate) use restore::{Founding, restore};
@@ -30,11 +30,10 @@ use crate::machine::InnerMachine;
 use crate::machine::Milestone;
 use crate::operation::CloseOnDrop;
 use crate::platform::environment::Environment;
-use crate::server::{Beginning, Ending, Parts, Segmented};
-use crate::{Config, Event, Location, Members, Protocol, Server, Setup, StateMachine};
+use crate::server::{Beginning, Ending, Parts, Segmented, Server};
+use crate::{Config, Event, Location, Members, Protocol, Setup, StateMachine};
 use heardof_core::Pid;
 use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind, serve_on};
-use std::net::SocketAddr;
 
 /// How a replica enters the cluster.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -49,7 +48,8 @@ pub enum Start {
 }
 
 /// Replicates `machine` for clients that speak `protocol`, until this replica is removed from the
-/// others, or [asked to end](Setup::ends).
+/// others, or [asked to end](Config::ends). [`Builder::run`](crate::Builder::run) also joins a
+/// cluster, and has further settings.
 ///
 /// A sum that any number of clients add to, a number a line:
 ///
@@ -92,7 +92,7 @@ pub enum Start {
 /// let mut setup = Setup::new(0, addresses(7100), addresses(7200));
 /// setup.storage = Some("data".into());
 /// heardof_log::run(&setup, Sum::default(), Lines)?;
-/// # Ok::<(), heardof_net::NetError>(())
+/// # Ok::<(), heardof_log::NetError>(())
 /// ```
 ///
 /// # Errors
@@ -102,37 +102,10 @@ pub fn run<S: StateMachine, F: Protocol>(
     machine: S,
     protocol: F,
 ) -> Result<Served, NetError> {
-    run_as(&setup.into(), &Start::Member, machine, protocol)
+    serve(&setup.clone().into(), &Start::Member, machine, protocol)
 }
 
-/// Joins the cluster of the replica at `client_address`, then continues as [`run`]. `setup` must
-/// list only this replica, and have a storage folder.
-///
-/// # Errors
-/// As for [`run`]; also if no replica answers there, or the request is refused.
-pub fn join<S: StateMachine, F: Protocol>(
-    setup: &Setup,
-    client_address: SocketAddr,
-    machine: S,
-    protocol: F,
-) -> Result<Served, NetError> {
-    run_as(&setup.into(), &Start::Join(client_address.into()), machine, protocol)
-}
-
-/// The same as [`run`] and [`join`], with all settings.
-///
-/// # Errors
-/// As for those; also if the state of this replica differs from that of a majority.
-pub fn run_as<S: StateMachine, F: Protocol>(
-    config: &Config,
-    start: &Start,
-    machine: S,
-    protocol: F,
-) -> Result<Served, NetError> {
-    run_with(&config.clone().into(), start, machine, protocol)
-}
-
-pub(crate) fn run_with<S: StateMachine, F: Protocol>(
+pub(crate) fn serve<S: StateMachine, F: Protocol>(
     config: &Settings,
     start: &Start,
     machine: S,

@@ -80,12 +80,10 @@ mod upgrade;
 mod volume;
 mod world;
 
-pub use digest::digest_of;
-pub use oracle::Coverage;
-pub use storm::run;
-#[cfg(any(test, feature = "canaries"))]
+#[cfg(feature = "canaries")]
 pub use {
     deployment::run_deployment,
+    digest::digest_of,
     heardof_sim::platform::Kind,
     orderings::{ORDERINGS, run_ordered},
 };

@@ -256,6 +256,6 @@ fn a_bare_machine_logs_the_slot_and_skips_nothing() {
     drop(gate);
     assert!(replica.join().unwrap());
 
-    let refusal = builder.recover_machine_with(Copies::default().skip_command(1), Bare);
+    let refusal = builder.recover_machine(Copies::default().skip_command(1), Bare);
     assert!(refusal.unwrap_err().to_string().contains("only a typed state"));
 }

@@ -4,7 +4,7 @@
 use crate::commands::Commands;
 use crate::inbox::Ticket;
 use heardof_log::Error;
-use heardof_log::shared::panic_message;
+use heardof_log::internal::panic_message;
 use serde::{Serialize, de::DeserializeOwned};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

@@ -19,7 +19,7 @@ use heardof_core::ir::typed::Typed;
 use heardof_core::trace::Header;
 use heardof_core::value::digest_bytes;
 use heardof_core::{Faults, Pid, Process, Value};
-use heardof_log::shared::{PROOFS, channel, decode, known, panic_message, random_number, thread};
+use heardof_log::internal::{PROOFS, channel, decode, known, panic_message, random_number, thread};
 use heardof_log::{Error, MAX_QUEUED, Pending};
 use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, behaviour, serve};
 use heardof_net::{directory, signers_digest, signing_keys};

@@ -143,10 +143,14 @@ impl<P: Process> Verifier<P> {
     pub fn new(cluster: &str, public_keys: Vec<[u8; 32]>, faulty: usize) -> Result<Self, Error> {
         let n = public_keys.len();
         if n <= faulty {
-            return Err(Error::Refused(format!("expected over {faulty} public keys, found {n}")));
+            return Err(Error::Refused(
+                format!("expected over {faulty} public keys, found {n}").into(),
+            ));
         }
         if let Some(twice) = (0..n).find(|k| public_keys[..*k].contains(&public_keys[*k])) {
-            return Err(Error::Refused(format!("p{twice} has the public key of another process")));
+            return Err(Error::Refused(
+                format!("p{twice} has the public key of another process").into(),
+            ));
         }
 
         let scope = Scope::of::<P>(cluster);
@@ -159,7 +163,7 @@ impl<P: Process> Verifier<P> {
     /// # Errors
     /// [`Error::Refused`] if that file cannot be read, or the parameters do not fit the algorithm.
     pub fn of_cluster(cluster: &Cluster) -> Result<Self, Error> {
-        let refused = |why: heardof_net::NetError| Error::Refused(why.to_string());
+        let refused = |why: heardof_net::NetError| Error::Refused(why.to_string().into());
         let faults = P::faults(&cluster.parameters().map_err(refused)?);
         Verifier::new(&cluster.name, public_keys(cluster).map_err(refused)?, liars(faults))
     }

@@ -5,7 +5,7 @@ use crate::batch::RawBatch;
 use crate::injected_bug::{Bug, injected};
 use crate::versions::{FIRST_VERSION, Vocabulary};
 use heardof_core::Pid;
-use heardof_log::shared::{self, Waiters, known, lock};
+use heardof_log::internal::{self, Waiters, known, lock};
 use heardof_log::{Error, Pending};
 use serde::{Serialize, de::DeserializeOwned};
 use std::collections::BTreeSet;
@@ -193,7 +193,7 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
         let (index, mut after) = (self.index, *position);
         let bytes =
             run.batch.command(&mut after).expect("a run has a command for each of its indices");
-        let command = match shared::decode(bytes) {
+        let command = match internal::decode(bytes) {
             _ if self.feed.excludes(index, bytes) => None,
             Ok(command) => Some(command),
             Err(error) => {

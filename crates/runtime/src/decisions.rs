@@ -249,7 +249,8 @@ impl<P: Process> Results<P> {
     /// The record of an instance, or the outcome without it.
     fn read(&mut self, instance: InstanceId) -> Result<Record, Option<Error>> {
         let found = self.store.get(instance);
-        let refused = |why: &str| Err(Some(Error::Refused(format!("instance {instance} {why}"))));
+        let refused =
+            |why: &str| Err(Some(Error::Refused(format!("instance {instance} {why}").into())));
         match self.check(found) {
             Some(Found::Record(bytes)) => {
                 Record::from_bytes(&bytes).ok_or_else(|| Some(lost(instance)))
@@ -293,7 +294,7 @@ impl<P: Process> Results<P> {
         now: u64,
         instance: InstanceId,
     ) -> Outcome<DecisionCertificate> {
-        let refused = |why: String| Outcome::Ready(Err(Error::Refused(why)));
+        let refused = |why: String| Outcome::Ready(Err(Error::Refused(why.into())));
         if let Err(why) = &self.signer.keys {
             return refused(format!("no certificate can be made: {why}"));
         }
@@ -602,7 +603,7 @@ fn failed(why: impl std::fmt::Display) -> Error {
 }
 
 fn lost(instance: InstanceId) -> Error {
-    Error::Refused(format!(
-        "instance {instance} has ended, and this process no longer has its result"
-    ))
+    Error::Refused(
+        format!("instance {instance} has ended, and this process no longer has its result").into(),
+    )
 }

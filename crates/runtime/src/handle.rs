@@ -13,7 +13,7 @@ use crate::payload;
 use heardof_core::Process;
 use heardof_core::value::{Value, encoded};
 use heardof_language::problems::Linearizable;
-use heardof_log::shared::known;
+use heardof_log::internal::known;
 use heardof_log::{Error, Pending};
 use heardof_node::Health;
 use serde::{Serialize, de::DeserializeOwned};

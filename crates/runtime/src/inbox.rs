@@ -1,7 +1,7 @@
 //! The queue from handles in any thread to the thread of the process. For example, `propose` pushes
 //! a job with a [`Ticket`], and the next turn of the process takes it.
 
-use heardof_log::shared::{Sender, Waiters, channel, known, lock, refused_for_now};
+use heardof_log::internal::{Sender, Waiters, channel, known, lock, refused_for_now};
 use heardof_log::{Error, Pending};
 use heardof_net::Waker;
 use heardof_node::Health;

@@ -10,7 +10,7 @@ use crate::service::Work;
 use crate::validator::Validator;
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
-use heardof_log::shared::refused_for_now;
+use heardof_log::internal::refused_for_now;
 use heardof_node::keeper::Keeper;
 use heardof_node::{Alarm, App, Health, InstanceId, Join, Node, ProposeError};
 use std::collections::{BTreeMap, BTreeSet};
@@ -155,7 +155,7 @@ impl<P: Process> Driver<P> {
         }
         if self.stopped.contains(&instance) {
             let why = format!("instance {instance} has stopped, and this process has no result");
-            return self.answer(instance, &Err(Error::Refused(why)));
+            return self.answer(instance, &Err(Error::Refused(why.into())));
         }
         if node.status(instance).is_some() {
             return node.judge_again(instance);
@@ -184,7 +184,7 @@ impl<P: Process> Driver<P> {
             Err(full @ ProposeError::TooMany { .. }) => {
                 self.answer(instance, &Err(refused_for_now(full)))
             }
-            Err(error) => self.answer(instance, &Err(Error::Refused(error.to_string()))),
+            Err(error) => self.answer(instance, &Err(Error::Refused(error.to_string().into()))),
         }
     }
 
@@ -240,7 +240,7 @@ impl<P: Process> Driver<P> {
                 break;
             }
             if let Some(event) = self.results.unobtainable(now, *instance, *since) {
-                let refusal = Error::Refused(event.to_string());
+                let refusal = Error::Refused(event.to_string().into());
                 lost.push((*instance, if *is_offered { Error::Unknown } else { refusal }));
             }
         }
@@ -249,7 +249,7 @@ impl<P: Process> Driver<P> {
 }
 
 fn reserved(instance: InstanceId) -> Error {
-    Error::Refused(format!("instance {instance} is reserved"))
+    Error::Refused(format!("instance {instance} is reserved").into())
 }
 
 /// The answer to a request for a certificate whose time-out has passed.

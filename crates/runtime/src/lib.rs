@@ -68,7 +68,7 @@ pub use commands::Commands;
 pub use event::Event;
 pub use handle::{Instances, LongLived, Mode, Runtime};
 pub use heardof_core::describe::Described;
-pub use heardof_log::{Error, Pending};
+pub use heardof_log::{Error, Pending, Refusal};
 pub use heardof_net::{Cluster, NetError, Recovery, Refused, TransportKind};
 pub use heardof_node::{Alarm, Health, Notice, Unproved, UnprovedCause, Validity};
 pub use outputs::Outputs;

@@ -16,7 +16,7 @@ use heardof_core::ir::typed::Typed;
 use heardof_core::value::{Value, decode_all, encoded};
 use heardof_core::{Datum, Pid, Process};
 use heardof_log::Error;
-use heardof_log::shared::panic_message;
+use heardof_log::internal::panic_message;
 use heardof_node::ghosts::Ghosts;
 use heardof_node::meter::NeededTurn;
 use heardof_node::operations::{Unserved, served_object};
@@ -299,9 +299,9 @@ impl<P: Process> Driver<P> {
 }
 
 fn needs_stream(method: &str) -> Error {
-    Error::Refused(format!(
-        "`{method}` needs an `#[output]` field that is a `Vec` with the batches"
-    ))
+    Error::Refused(
+        format!("`{method}` needs an `#[output]` field that is a `Vec` with the batches").into(),
+    )
 }
 
 impl<P: Process> App<P> for Driver<P> {

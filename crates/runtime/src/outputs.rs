@@ -77,7 +77,7 @@ impl<T> Outputs<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use heardof_log::shared::channel;
+    use heardof_log::internal::channel;
     use std::task::{Context, Poll, Waker};
 
     #[test]

@@ -3,7 +3,7 @@
 
 use heardof_core::value::{DecodeError, Value, take};
 use heardof_core::{Datum, Sort};
-use heardof_log::{Error, MAX_PROPOSAL, shared};
+use heardof_log::{Error, MAX_PROPOSAL, internal};
 use heardof_node::bodies::{MIN_BODY, intern};
 use serde::{Serialize, de::DeserializeOwned};
 use std::cell::RefCell;
@@ -34,7 +34,7 @@ impl<T: Serialize + DeserializeOwned> Payload<T> {
     /// # Errors
     /// [`Error::Failed`] if it was encoded from a type that `T` cannot read.
     pub fn get(&self) -> Result<T, Error> {
-        shared::decode(&self.0.0)
+        internal::decode(&self.0.0)
             .map_err(|error| Error::Failed(format!("a payload cannot be decoded: {error}")))
     }
 }
@@ -48,13 +48,15 @@ impl<T> Payload<T> {
 
 pub(crate) fn encode<T: Serialize + DeserializeOwned>(value: &T) -> Result<Vec<u8>, Error> {
     let mut bytes = Vec::with_capacity(256);
-    shared::encode(value, &mut bytes)?;
+    internal::encode(value, &mut bytes)?;
     within_limit(bytes.len()).map(|()| bytes)
 }
 
 pub(crate) fn within_limit(bytes: usize) -> Result<(), Error> {
     if bytes > MAX_PROPOSAL {
-        Err(Error::Refused(format!("the value has {bytes} bytes, but the limit is {MAX_PROPOSAL}")))
+        Err(Error::Refused(
+            format!("the value has {bytes} bytes, but the limit is {MAX_PROPOSAL}").into(),
+        ))
     } else {
         Ok(())
     }

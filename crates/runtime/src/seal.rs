@@ -95,5 +95,7 @@ impl Seal {
 }
 
 fn sealed_by(process: u64) -> Error {
-    Error::Refused(format!("p{process} has sealed this runtime; join the log of that process"))
+    Error::Refused(
+        format!("p{process} has sealed this runtime; join the log of that process").into(),
+    )
 }

@@ -8,7 +8,7 @@ use heardof_core::assumptions::Assumption;
 use heardof_core::ir::typed::Typed;
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
-use heardof_log::shared::Sender;
+use heardof_log::internal::Sender;
 use heardof_net::{Clients, Extensions, NetError, Refused, Service, Waker};
 use heardof_node::keeper::Keeper;
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};

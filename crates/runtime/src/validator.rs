@@ -6,7 +6,7 @@ use crate::event::Event;
 use crate::payload::Payload;
 use heardof_core::value::{decode_all, encoded};
 use heardof_core::{Process, Value};
-use heardof_log::shared::lock;
+use heardof_log::internal::lock;
 use heardof_log::{Error, MAX_PROPOSAL};
 use heardof_node::{InstanceId, Judge, Node, Validity};
 use serde::{Serialize, de::DeserializeOwned};
@@ -147,9 +147,9 @@ impl<I: Value> Validator<I> {
                 self.waiting.entry(instance).or_insert(input);
                 Ok(None)
             }
-            _ => Err(Error::Refused(format!(
-                "`validate` rejects this input for instance {instance}"
-            ))),
+            _ => Err(Error::Refused(
+                format!("`validate` rejects this input for instance {instance}").into(),
+            )),
         }
     }
 

@@ -1,7 +1,7 @@
 //! The files of the decisions on a simulated volume, compared with a map.
 
 use heardof::prelude::Pid;
-use heardof_log::shared::lock;
+use heardof_log::internal::lock;
 use heardof_node::disk::decisions::{Decisions, Found, Origin, Summary};
 use heardof_node::disk::{Directory, DiskError};
 use heardof_node::storage::Owner;

@@ -72,7 +72,7 @@ fn inspect(folder: &str, replicas: Config) -> Result<(), Error> {
 }
 
 fn recover(folder: &str, copies: Vec<String>, config: Config) -> Result<(), Error> {
-    let slots = Builder::new(config).recover_machine_with(Copies::new(copies), Store::default())?;
+    let slots = Builder::new(config).recover_machine(Copies::new(copies), Store::default())?;
     println!(
         "{folder}: recovered up to slot {slots}. This replica is the only member now: start it, \
          then the others with empty folders. One that does not list this replica needs --join"

@@ -18,8 +18,8 @@ mod speaker;
 
 use crate::encoding::*;
 use gather::Gathered;
-use heardof_log::batch::MAX_COMMAND;
-use heardof_log::server::{Protocol, ReplicaHandle, Wait, Wake, is_equal};
+use heardof_log::internal::is_equal;
+use heardof_log::{MAX_COMMAND, Protocol, ReplicaHandle, Wait, Wake};
 use speaker::Speaker;
 
 /// How many requests of a connection are taken at once: their answers may be long.

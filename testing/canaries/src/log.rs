@@ -17,8 +17,7 @@ mod seeds;
 
 use heardof_canaries::known::Subject;
 use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
-use heardof_log::injected_bug::{Bug, inject};
-use heardof_log::simulation::{Kind, ORDERINGS, digest_of, run_deployment, run_ordered};
+use heardof_log::internal::{Bug, Kind, ORDERINGS, digest_of, inject, run_deployment, run_ordered};
 use heardof_node::injected_bug as node;
 use std::fmt;
 use std::panic::{catch_unwind, set_hook};

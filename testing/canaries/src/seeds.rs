@@ -3,7 +3,7 @@
 
 use heardof_canaries::known::{KnownSeed, Subject};
 use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
-use heardof_log::simulation::Kind;
+use heardof_log::internal::Kind;
 use heardof_node::injected_bug::Bug;
 use std::collections::BTreeMap;
 use std::ops::Range;

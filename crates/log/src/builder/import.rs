@@ -1,10 +1,11 @@
 //! Creates a log from the commands of another system, for example
 //! `builder.import(state, runtime.commands().until_seal()?)`.
 
+use crate::disk::Disk;
 use crate::erased::BoxedMachine;
 use crate::platform::environment::Environment;
 use crate::run::Founding;
-use crate::{Builder, Config, Disk, Replicated, RestoreError};
+use crate::{Builder, Config, Replicated, RestoreError};
 use std::fmt::Display;
 
 impl Builder {

@@ -111,12 +111,13 @@ impl Location {
     pub(crate) fn owner(&self) -> Owner {
         Owner {
             cluster: digest_bytes(self.identity().to_string().as_bytes()),
-            fingerprint: crate::fingerprint(),
+            fingerprint: crate::internal::fingerprint(),
             process: Pid::new(0),
         }
     }
 
-    pub(crate) fn plain(peers: SocketAddr, clients: SocketAddr) -> Location {
+    /// A replica without a name, at these IP addresses.
+    pub fn plain(peers: SocketAddr, clients: SocketAddr) -> Location {
         Location { name: None, peers: peers.into(), clients: clients.into() }
     }
 

@@ -146,11 +146,6 @@ impl Change {
             Change::Remove(identity) => members.place(identity).is_none(),
         }
     }
-
-    /// The same for a follower, which may have missed the opposite change before this one.
-    pub(crate) fn is_done_at_follower(self, members: &Members) -> bool {
-        matches!(self, Change::Add(member) if members.list.contains(&member))
-    }
 }
 
 /// The answer to a [`Change`]. Its text travels to other replicas and to operators.

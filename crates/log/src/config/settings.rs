@@ -1,5 +1,8 @@
-//! All settings of one replica. [`Config`] cannot get more fields, so the later ones are here;
-//! [`Builder`](crate::Builder) sets them.
+//! What a [`Builder`](crate::Builder) has collected for one replica: its [`Config`], closures,
+//! algorithms and validated limits.
+//!
+//! Programs write `Config { storage, ..config }`, so every field of a `Config` is public. A setting
+//! that has a method of the builder is therefore kept here, where that method is its only setter.
 
 use crate::events::EventSink;
 use crate::meters::Meters;

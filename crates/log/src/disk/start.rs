@@ -42,7 +42,7 @@ impl Disk {
         let file = JournalFile::create(&self.files, path, Some(size))?;
         let has_no_space = file.capacity == 0;
         let votes = std::mem::take(&mut self.votes);
-        let (journal, first) = Journal::with_rounds(&self.owner, replica, votes, &self.rounds);
+        let (journal, first) = Journal::new(&self.owner, replica, votes, &self.rounds);
         self.carried_bytes = self.rounds.size();
         self.current = Some((journal, file));
         if has_no_space {

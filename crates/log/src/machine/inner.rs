@@ -71,9 +71,6 @@ pub trait InnerMachine {
     fn time(&mut self, now: u64);
     fn clock_offset(&mut self, _offset: i64) {}
     fn reads_need_time(&self) -> bool;
-    fn version(&self) -> u32 {
-        u32::MAX
-    }
     fn appeared(&mut self, _listens: bool) -> Vec<Vec<u8>> {
         vec![]
     }
@@ -204,11 +201,6 @@ impl<S: StateMachine> InnerMachine for S {
     #[inline]
     fn reads_need_time(&self) -> bool {
         StateMachine::reads_need_time(self)
-    }
-
-    #[inline]
-    fn version(&self) -> u32 {
-        StateMachine::version(self)
     }
 
     #[inline]

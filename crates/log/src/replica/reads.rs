@@ -26,7 +26,7 @@ use question::{Facts, Step};
 
 /// The maximum lag of the log's clock for reads that [need it](InnerMachine::reads_need_time), in
 /// nanoseconds. If the log is idle for longer, one read goes through it.
-pub const CLOCK: u64 = 10_000_000;
+const CLOCK: u64 = 10_000_000;
 
 impl<S: InnerMachine> Replica<S> {
     /// Before which slot this replica may have voted, if it remembers that. The one that asks waits

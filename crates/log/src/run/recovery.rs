@@ -8,17 +8,16 @@ use super::admission::Admission;
 use super::salvage::{Salvage, Salvaged};
 use super::skip::{Evidence, Refusal, Skip};
 use super::survey::{DirectorySurvey, TermOf};
-use crate::batch::Record;
+use crate::batch::{Batch, Record};
 use crate::cluster::Fork;
 use crate::config::settings::Settings;
-use crate::disk::{Contents, Purpose, ReadLock};
+use crate::disk::{Contents, Disk, Purpose, ReadLock};
 use crate::erased::BoxedMachine;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::note::founding::stored_founding;
 use crate::platform::environment::Environment;
-use crate::{Batch, Config, Disk, StateMachine};
 use heardof_net::NetError;
 use std::any::Any;
 use std::path::{Path, PathBuf};
@@ -107,21 +106,8 @@ struct FewerSlots {
 #[error("its log has begun with another initial state than this program has; recover this member")]
 struct OtherFounding;
 
-/// Makes the replica in a folder the only member, after most others are lost for good. Commands
-/// that only those had stored are lost with them;
-/// [`Builder::recover_with`](crate::Builder::recover_with) also reads the folders that are left of
-/// the others. No replica may run meanwhile. Returns how many slots the folder had.
-///
-/// The cluster gets a new identity. No replica starts from a folder whose recovery was interrupted,
-/// until this function is called again.
-///
-/// # Errors
-/// If the folder has no log of this replica, is in use, or cannot be written.
-pub fn recover<S: StateMachine>(config: &Config, machine: S) -> Result<u64, NetError> {
-    recover_boxed(&config.clone().into(), &Copies::default(), BoxedMachine::new(machine))
-}
-
-pub(crate) fn recover_boxed(
+/// The work of [`Builder::recover_machine`](crate::Builder::recover_machine).
+pub(crate) fn recover(
     config: &Settings,
     copies: &Copies,
     machine: BoxedMachine<'_>,

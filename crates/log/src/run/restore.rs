@@ -3,14 +3,16 @@
 //! Each restore draws a [`Fork`] of its own. Further members join.
 
 use crate::backup::{self, Backup, BackupError};
+use crate::batch::Batch;
 use crate::cluster::{ClusterId, Fork};
-use crate::disk::NewDirectory;
+use crate::disk::{Disk, NewDirectory};
 use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::platform::environment::Environment;
-use crate::{Batch, Config, Disk, Location, Replica};
+use crate::replica::Replica;
+use crate::{Config, Location};
 use heardof_core::Pid;
 use std::io::Read;
 use std::path::{Path, PathBuf};

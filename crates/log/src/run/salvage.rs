@@ -11,11 +11,13 @@
 //! stored an entry that the lost leader has answered, and has not heard of its commit.
 
 use super::survey::{AcceptedLog, DirectorySurvey, Run, Stateless, agrees, stateless_replica};
+use crate::Member;
+use crate::batch::Batch;
 use crate::cluster::Mismatch;
 use crate::disk::StoredSnapshot;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
-use crate::{Batch, Member, Replica, Vote};
+use crate::replica::{Replica, Vote};
 use heardof_net::NetError;
 use heardof_node::lineage::extend_history;
 use std::collections::BTreeMap;

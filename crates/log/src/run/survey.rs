@@ -6,12 +6,14 @@
 //! ```
 
 use crate::activity::Position;
+use crate::batch::Batch;
 use crate::cluster::Credentials;
 use crate::disk::{Contents, StoredSnapshot};
 use crate::error::ReplicaError;
 use crate::journal::{Seat, StoredRounds};
 use crate::ordering::{Orderings, SegmentNode};
-use crate::{Batch, Batches, Location, Member, Past, Replica, StateMachine, Vote};
+use crate::replica::{Past, Replica, Vote};
+use crate::{Batches, Location, Member, StateMachine};
 use heardof_algorithms_log::{Raft, StableLog};
 use heardof_core::{Phase, Pid};
 use heardof_node::storage::Owner;

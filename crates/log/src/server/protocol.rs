@@ -91,13 +91,6 @@ pub trait ReplicaHandle {
     fn waiting(&self) -> usize {
         0
     }
-    /// Which version of the commands the log uses
-    /// ([`StateMachine::version`](crate::StateMachine::version)). 0: all replicas know the latest
-    /// one, and the log does not contain that yet; `None`: this replica does not know, and is about
-    /// to learn it.
-    fn version(&self) -> Option<u32> {
-        Some(u32::MAX)
-    }
     /// How many bytes of memory the replica takes, if the system reports that.
     fn memory(&self) -> Option<u64> {
         None
@@ -151,7 +144,7 @@ pub trait Embedded {
     fn note_answers(&mut self) {}
     /// The turn has begun and has sent its answers at these times, in nanoseconds.
     fn end_turn(&mut self, _began: u64, _answered_at: u64) {}
-    /// Whether the replica is to end, as with [`Setup::ends`](crate::Setup::ends).
+    /// Whether the replica is to end, as with [`Config::ends`](crate::Config::ends).
     fn ends(&self) -> bool {
         false
     }

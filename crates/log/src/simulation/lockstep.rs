@@ -5,7 +5,8 @@
 //! down, and none of the messages that led to a vote that was not durable.
 
 use super::segments::SegmentRecordings;
-use crate::{Batch, Begun};
+use crate::batch::Batch;
+use crate::replica::Begun;
 use heardof_algorithms_log::SlotVoting;
 use heardof_algorithms_log::slot_voting::{Acknowledge, Collect, Decide, Leader, Propose};
 use heardof_core::process::{Process, Round};

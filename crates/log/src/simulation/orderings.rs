@@ -29,7 +29,7 @@ pub(super) fn orderings_named(ordering: &str) -> Vec<Ordering> {
     }
 }
 
-/// Like [`run`](super::run), with small segments of one of the [`ORDERINGS`].
+/// Like [`run`](super::storm::run), with small segments of one of the [`ORDERINGS`].
 pub fn run_ordered(ordering: &str, kind: Kind, seed: u64, is_traced: bool) -> Coverage {
     let orderings = orderings_named(ordering);
     let algorithms =

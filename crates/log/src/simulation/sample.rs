@@ -2,7 +2,7 @@
 //!
 //! For example, `assert_covered(&["joins"], (24, 72), |seed| run(seed, false))` has 24 runs in CI.
 
-use super::Coverage;
+use super::oracle::Coverage;
 use heardof_test_support::by_tier;
 
 /// An event that no run up to this seed has is taken for unreachable.

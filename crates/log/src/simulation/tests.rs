@@ -1,9 +1,11 @@
 //! A sample of the random runs, and scenarios with an expected outcome.
 
+use super::digest::digest_of;
 use super::ledger::{Command, ID_LIFETIME, request};
 use super::sample::assert_covered;
+use super::storm::run;
 use super::world::{Crash, Shape, World};
-use super::{MS, TIMEOUT, digest_of, run};
+use super::{MS, TIMEOUT};
 use crate::RequestId;
 use crate::error::ReplicaError;
 use crate::platform::environment::lock;
@@ -131,7 +133,7 @@ fn a_wrong_store_is_refused() {
 #[test]
 #[ignore = "slow"]
 fn a_foreign_store_without_an_identity_is_not_taken_for_a_second_history() {
-    super::run_ordered("slots", super::Kind::Faults, 1124, false);
+    super::orderings::run_ordered("slots", heardof_sim::platform::Kind::Faults, 1124, false);
 }
 
 /// The receiver pauses during the transfer, until its source has spooled the later writes.

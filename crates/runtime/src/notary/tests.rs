@@ -216,7 +216,8 @@ fn announcement(member: usize, version: u64) -> RawBatch {
 
 #[test]
 fn new_commands_count_from_the_announcement_of_the_third_member_on() {
-    let is_small = |bytes: &[u8]| heardof_log::shared::decode(bytes).is_ok_and(char::is_lowercase);
+    let is_small =
+        |bytes: &[u8]| heardof_log::internal::decode(bytes).is_ok_and(char::is_lowercase);
     let mut member = Member::with_earlier(Provenance::Founded, vec![is_small]);
     member.read([0, 1, 2, 3].map(introduction));
     assert_eq!(member.offers(), Offers::Announcement(2));

@@ -9,7 +9,7 @@ use super::program::Algorithm;
 use super::releases::certify_and_release;
 use super::world::{Coverage, Crash, SECOND, World};
 use heardof_core::Pid;
-use heardof_log::shared::lock;
+use heardof_log::internal::lock;
 use heardof_node::faulty::{Behaviour, Lie};
 use heardof_sim::platform::{Cut, MS, Random};
 

@@ -4,7 +4,7 @@
 use super::program::Algorithm;
 use super::releases::certify_and_release;
 use super::world::{Coverage, Crash, SECOND, World};
-use heardof_log::shared::lock;
+use heardof_log::internal::lock;
 use heardof_sim::platform::{Cut, MS, Random, Weather};
 
 /// Each step of a storm has some requests, perhaps a fault, and a pause.

@@ -6,7 +6,7 @@ use crate::builder::Unstarted;
 use crate::service::{Work, Worker};
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
-use heardof_log::shared::lock;
+use heardof_log::internal::lock;
 use heardof_net::{NetError, Serving, Setup, Waker};
 use heardof_node::Engine;
 use heardof_node::disk::{Directory, Disk, Opened};

@@ -15,7 +15,7 @@ use heardof::prelude::Linearizable;
 use heardof_algorithms::abd::Operation;
 use heardof_algorithms::{Abd, Hotstuff, LastVoting, Raft, StableLog, Tendermint};
 use heardof_core::{Pid, Process, Set};
-use heardof_log::shared::lock;
+use heardof_log::internal::lock;
 use heardof_net::Setup;
 use heardof_node::faulty::{Behaviour, FaultyMember, Forger};
 use heardof_node::{Config, Health, Node};

@@ -4,7 +4,7 @@
 
 use super::program::Task;
 use super::world::{Crash, SECOND, World, poll};
-use heardof_log::shared::lock;
+use heardof_log::internal::lock;
 use heardof_sim::platform::Cut;
 
 /// A start or a certificate may take this long.

@@ -3,7 +3,7 @@
 use super::program::Algorithm;
 use super::world::{Crash, SECOND, World};
 use super::{Coverage, Kind, faults, pace, run, run_byzantine, run_calls};
-use heardof_log::shared::lock;
+use heardof_log::internal::lock;
 use heardof_sim::platform::{Random, availability};
 use heardof_test_support::by_tier;
 use std::ops::Range;

@@ -7,7 +7,7 @@ use super::oracle::Oracle;
 use super::program::{Algorithm, Handle, Launched, Task};
 use super::register::Register;
 use crate::Error;
-use heardof_log::shared::lock;
+use heardof_log::internal::lock;
 use heardof_sim::platform::{Content, Limits, MS, Network, Random, Weather};
 use std::cell::RefCell;
 use std::collections::BTreeMap;

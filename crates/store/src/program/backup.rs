@@ -3,7 +3,7 @@
 use super::error::Error;
 use crate::Store;
 use heardof_log::admin::Admin;
-use heardof_log::{Backup, Builder, Config, OperationError, events};
+use heardof_log::{Backup, Builder, Config, OperationError, internal};
 use heardof_net::Deadline;
 use std::io::Write;
 use std::time::Duration;
@@ -52,7 +52,7 @@ fn describe(backup: &Backup) -> String {
     let date = if backup.time.is_zero() {
         "before any command".into()
     } else {
-        events::date(backup.time.as_millis() as u64)
+        internal::date(backup.time.as_millis() as u64)
     };
     format!("backup{cluster} at slot {}, {date}, {} bytes", backup.slot, backup.bytes)
 }

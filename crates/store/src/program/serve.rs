@@ -4,7 +4,7 @@ use super::error::Error;
 use super::lines::Lines;
 use super::settings::{Flags, Listen};
 use crate::{Resp, Store};
-use heardof_log::{Builder, Config, Event, Release, Start, events};
+use heardof_log::{Builder, Config, Event, Release, Start, internal};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use std::ffi::c_int;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ pub fn serve(
         let is_removed = is_removed.clone();
         move |event: &Event| {
             is_removed.fetch_or(event.event == "not_a_member", Ordering::Relaxed);
-            lines.put(format!("time={} {event}", events::date(heardof_net::unix_time())))
+            lines.put(format!("time={} {event}", internal::date(heardof_net::unix_time())))
         }
     };
     log(&start_event(&config, &listen));

@@ -8,8 +8,7 @@ use super::{
 };
 use crate::store::commands::{Command, CommandKind, Group, find, refusal};
 use crate::store::parts::{HEAD, part};
-use heardof_log::batch::MAX_COMMAND;
-use heardof_log::server::{ReplicaHandle, Wait, Wake};
+use heardof_log::{MAX_COMMAND, ReplicaHandle, Wait, Wake};
 use std::time::Duration;
 
 /// What a connection has said so far.

@@ -1,7 +1,7 @@
 //! What connections have executed, and are told.
 
 use super::*;
-use heardof_log::server::Figures;
+use heardof_log::Figures;
 
 /// What a connection has executed, and was told at once.
 #[derive(Default)]

@@ -1,7 +1,7 @@
 //! A replica that has to learn the log, and another one, played here, that tells it slowly.
 
 use crate::cluster::{Cluster, PATIENCE, now};
-use heardof_log::Batch;
+use heardof_log::internal::Batch;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;

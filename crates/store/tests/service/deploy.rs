@@ -42,7 +42,8 @@ fn the_service_is_started_again_and_reads_what_belongs_to_root() {
     let command = values(&secrets, "ExecStart").pop().expect("a command");
     assert!(command.starts_with(values(&service, "ExecStart")[0]), "the same, and more");
     let (own, address) = (([127, 0, 0, 1], 7100).into(), ([127, 0, 0, 1], 6380).into());
-    let certificate = heardof_log::certificate_names(own, address)[0].replace(".heardof-store", "");
+    let certificate = heardof_log::Location::plain(own, address).certificate_names()[0]
+        .replace(".heardof-store", "");
     for file in [
         "password".into(),
         "ca.pem".into(),

@@ -153,15 +153,15 @@ fn replicas_join_and_leave_while_clients_go_on() {
 
         // A joiner serves clients before it votes, and a replica may learn of a change late.
         assert!(new[2..].iter().all(|address| takes_part(*address)), "the new ones take part");
+        let operator = admin::Admin::new(&admin::Access::default(), first.into());
         wait_until("there are five members", || {
-            admin::members(&admin::Access::default(), first).expect("it answers").list.len() == 5
+            operator.members().expect("it answers").list.len() == 5
         });
 
         // The first to go is the one that leads.
         for gone in [0, 2] {
             let begun = now();
-            let members = admin::remove(&admin::Access::default(), first, cluster.peers[gone])
-                .expect("it goes");
+            let members = operator.remove(&cluster.peers[gone].to_string()).expect("it goes");
             assert_eq!(members.place(cluster.peers[gone]), None);
             assert!(cluster.replicas[gone].wait().expect("it ends by itself").success());
             println!("{} replicas after {} ms", members.list.len(), begun.elapsed().as_millis());

@@ -4,7 +4,7 @@ use crate::cluster::{
     Client, Cluster, PATIENCE, STORE, folder, now, silence, spawned, succeeds, under_watched_load,
 };
 use heardof_linear::broken;
-use heardof_log::{admin, certificate_names};
+use heardof_log::{Location, admin};
 use heardof_net::Access;
 use heardof_test_support::wait_until;
 use std::process::{Command, Stdio};
@@ -76,7 +76,7 @@ fn with_certificates_nobody_else_speaks_or_listens() {
         .peers
         .iter()
         .zip(&cluster.client_addresses)
-        .map(|(peer, address)| certificate_names(*peer, *address))
+        .map(|(peer, address)| Location::plain(*peer, *address).certificate_names())
         .collect();
     for folder in [&certificates, &others] {
         heardof_net::issue_certificates(folder, &names[..2]).expect("made");
@@ -103,17 +103,9 @@ fn with_certificates_nobody_else_speaks_or_listens() {
     // A membership change requires a certificate.
     let of =
         |folder: &std::path::Path| admin::Access::of("", Some(folder)).expect("they are there");
-    assert_eq!(
-        admin::members(&of(&certificates), cluster.client_addresses[0])
-            .expect("it answers")
-            .list
-            .len(),
-        3
-    );
-    assert!(
-        admin::members(&of(&others), cluster.client_addresses[0]).is_err()
-            && admin::members(&admin::Access::default(), cluster.client_addresses[0]).is_err()
-    );
+    let members = |access| admin::Admin::new(&access, cluster.client_addresses[0].into()).members();
+    assert_eq!(members(of(&certificates)).expect("it answers").list.len(), 3);
+    assert!(members(of(&others)).is_err() && members(admin::Access::default()).is_err());
 }
 
 /// Rolling restart: each is asked to end, and started again.

@@ -143,8 +143,12 @@ mod tests {
 
     #[test]
     fn lost_answers_take_no_room() {
-        let replica =
-            crate::Replica::new(heardof_core::Pid::new(0), 1, 7, crate::machine::Plain::default());
+        let replica = crate::replica::Replica::new(
+            heardof_core::Pid::new(0),
+            1,
+            7,
+            crate::machine::Plain::default(),
+        );
         let flow = |client| Flow::new(client, &mut Default::default(), &replica).without_answers();
         let session = |client| Session { client, flow: flow(client), has_more: false };
         let mut sessions = Sessions([session(7), session(8)]);

@@ -146,10 +146,6 @@ impl<S: InnerMachine> ReplicaHandle for Handle<'_, S> {
     fn waiting(&self) -> usize {
         self.waiting.count()
     }
-    fn version(&self) -> Option<u32> {
-        // Every replica knows the commands of version 2.
-        Some(self.replica.machine().version()).filter(|version| *version > 1).or(Some(0))
-    }
     fn memory(&self) -> Option<u64> {
         let status = std::fs::read_to_string("/proc/self/status").ok()?;
         let resident = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;

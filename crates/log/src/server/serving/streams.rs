@@ -238,8 +238,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Replica;
     use crate::machine::Plain;
+    use crate::replica::Replica;
     use heardof_core::Pid;
 
     #[test]

@@ -4,12 +4,14 @@
 
 use super::alone;
 use super::forks::{Kill, Source};
+use crate::batch::Batch;
 use crate::erased::BoxedMachine;
 use crate::journal::Journal;
 use crate::machine::Plain;
 use crate::operation::Action;
 use crate::platform::environment::lock;
 use crate::platform::fs::FileSystem;
+use crate::replica::{Past, Replica};
 use crate::run::restore;
 use crate::simulation::ledger::Ledger;
 use crate::simulation::operations::BACKUP;
@@ -17,7 +19,7 @@ use crate::simulation::operator::RECOVERY_TIME;
 use crate::simulation::volume::{Content, Mount, Volume};
 use crate::simulation::world::{Crash, Shape, World, address};
 use crate::simulation::{CLIENT_PORT, PEER_PORT, TIMEOUT};
-use crate::{Batch, Location, Past, Replica, RestoreError};
+use crate::{Location, RestoreError};
 use heardof_core::Pid;
 
 const COMMANDS: [u32; 4] = [1, 2, 3, 4];
@@ -284,11 +286,12 @@ fn in_earlier_format(content: &Content) -> Content {
     let owner = Location::plain(address(PEER_PORT, 0), address(CLIENT_PORT, 0)).owner();
     let past = Past::read(&owner, None, [&content.files()["journal.0"][..]]).expect("it is whole");
     let mut replica = Replica::new(Pid::new(0), 1, 7, Plain::default());
-    let (mut journal, first) = Journal::new(&owner, &replica, Default::default());
+    let mut rounds = Default::default();
+    let (mut journal, first) = Journal::new(&owner, &replica, Default::default(), &rounds);
     for (slot, batch) in (0..).zip(past.decided.into_values().filter(Batch::has_commands)) {
         replica.learn(slot, batch);
     }
-    assert!(journal.note(&mut replica));
+    assert!(journal.note(&mut replica, &mut rounds));
     let rest = journal.write_last(&replica).expect("there are commands");
 
     let volume = Volume::default();

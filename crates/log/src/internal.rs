@@ -1,5 +1,5 @@
-//! What `heardof-runtime` shares with the handle of a log, for example
-//! `let (sender, pending) = channel()`. No stable API.
+//! What other crates of this project share with the log, for example
+//! `let (sender, pending) = channel()`. It is no part of the public API.
 
 use crate::encoding::{decode_command, encode_command};
 use crate::platform::environment;
@@ -7,11 +7,26 @@ use crate::{Error, Pending};
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::{Mutex, MutexGuard};
 
+pub use crate::batch::{Batch, put_command};
+pub use crate::disk::Disk;
+pub use crate::events::date;
+pub use crate::replica::{Replica, WINDOW};
 pub use crate::request::waiters::Waiters;
+pub use crate::server::is_equal;
+#[cfg(feature = "canaries")]
+pub use crate::{
+    injected_bug::{Bug, inject},
+    simulation::{Kind, ORDERINGS, digest_of, run_deployment, run_ordered},
+};
 pub use heardof_algorithms_log::PROOFS;
 
 /// Gives the answer of a [`Pending`]. If it is dropped, the answer is [`Error::Unknown`].
 pub type Sender<T> = oneshot::Sender<Result<T, Error>>;
+
+/// Identifies the version of the log. Replicas with another fingerprint are refused.
+pub fn fingerprint() -> u64 {
+    heardof_core::trace::fingerprint::<heardof_algorithms_log::SlotVoting<Batch>>("log 3")
+}
 
 /// An answer that is still to come.
 pub fn channel<T>() -> (Sender<T>, Pending<T>) {
