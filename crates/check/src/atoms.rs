@@ -15,7 +15,7 @@ use heardof_core::typed::{
     Builtin, Effects, Expr, Function, HeardOfOp, Node, Pattern, SystemOp, Ty, Typed, Variable,
 };
 use heardof_core::{Program, Sort};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most nodes that the analysis visits. Helpers that call each other twice have exponentially
 /// many.
@@ -72,8 +72,8 @@ pub fn atoms(program: &Program, specs: &[usize]) -> Option<Vec<Atom>> {
     let mut finder = Finder {
         typed,
         budget: MAX_NODES,
-        assigned: SortedSet::new(),
-        quantified: SortedSet::new(),
+        assigned: BTreeSet::new(),
+        quantified: BTreeSet::new(),
         found: vec![],
     };
 
@@ -174,9 +174,9 @@ struct Finder<'a> {
     typed: &'a Typed,
     budget: usize,
     /// The ids of the variables that some assignment changes.
-    assigned: SortedSet<u32>,
+    assigned: BTreeSet<u32>,
     /// The ids of the variables that range over the processes that follow the text.
-    quantified: SortedSet<u32>,
+    quantified: BTreeSet<u32>,
     found: Vec<(Vec<Argument>, Expr)>,
 }
 
@@ -186,7 +186,7 @@ impl Finder<'_> {
         let body = function.body.as_ref().ok()?;
         body.walk(&mut |e| self.note_variables(e));
 
-        let mut aliases = SortedMap::new();
+        let mut aliases = BTreeMap::new();
         for (parameter, path) in function.params.iter().zip(paths) {
             match path {
                 Some(path) if self.assigned.contains(&parameter.id) => self.cover(&path)?,

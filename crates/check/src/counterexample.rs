@@ -19,7 +19,6 @@ use heardof_core::history::{Calls, Object};
 use heardof_core::ir::adversary::Choices;
 use heardof_core::machine::{Machine, Stuck};
 use heardof_core::{Datum, Map, Pid, Set, round};
-use heardof_lean::LeanSort;
 
 /// A run that ends in a violation.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -388,7 +387,7 @@ impl Stepper<'_> {
                     mine.push(act);
                 }
             }
-            mine.lean_sort_by_key(|a| std::cmp::Reverse(a.calm(byzantine)));
+            mine.sort_by_key(|a| std::cmp::Reverse(a.calm(byzantine)));
             let independent = rule.rule.is_local() && !self.set.facts.uses_kernel;
             if independent {
                 let mut seen = vec![];

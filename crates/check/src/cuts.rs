@@ -10,8 +10,7 @@ use crate::text::Facts;
 use heardof_core::ir::adversary::given_request;
 use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::{Bounds, Datum, Sort};
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// What a check left out within the sizes and phases of its [`Scope`].
@@ -166,15 +165,13 @@ fn within(sort: &Sort, bounds: &Bounds) -> Vec<String> {
 fn within_or_among(sort: &Sort, bounds: &Bounds, values: &[&Datum]) -> Vec<String> {
     const LENGTHS: &str = "lengths";
 
-    let mut found: SortedMap<String, SortedSet<i128>> = SortedMap::new();
+    let mut found: BTreeMap<String, BTreeSet<i128>> = BTreeMap::new();
     for sort in number_sorts(sort) {
-        found.insert(
-            sort.to_string(),
-            domain::enumerated(&sort, bounds).take(MAX_VALUES).lean_collect(),
-        );
+        found
+            .insert(sort.to_string(), domain::enumerated(&sort, bounds).take(MAX_VALUES).collect());
     }
     if sort.has_vec() {
-        found.insert(LENGTHS.into(), (0..=bounds.length() as i128).lean_collect());
+        found.insert(LENGTHS.into(), (0..=bounds.length() as i128).collect());
     }
     for value in values {
         visit(value, sort, &mut |part, sort| {
@@ -187,7 +184,7 @@ fn within_or_among(sort: &Sort, bounds: &Bounds, values: &[&Datum]) -> Vec<Strin
         });
     }
 
-    let line = |(name, numbers): (String, SortedSet<i128>)| {
+    let line = |(name, numbers): (String, BTreeSet<i128>)| {
         // Such a range is shorter at the smaller sizes.
         let follows_n = (name == "usize" || bounds.values > bounds.n.max(2))
             && numbers.iter().copied().eq(0..=bounds.n as i128);

@@ -9,8 +9,7 @@ use crate::step::{STUCK, Stepper, StuckAt, has_failed};
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// What was reached from one first configuration.
@@ -43,7 +42,7 @@ pub struct Explored {
     /// The first violation of each kind.
     pub found: Vec<Found>,
     /// The specification functions that were evaluated on some state or step.
-    pub examined: SortedSet<usize>,
+    pub examined: BTreeSet<usize>,
     /// The number of states of each layer that is complete.
     pub layer_sizes: Vec<usize>,
     /// If decision diagrams have explored it, `states` has only shortest runs to the violations and
@@ -312,7 +311,7 @@ pub fn explore_beside(
         .enumerate()
         .filter(|(k, _)| explored.admitted >> k & 1 == 1)
         .flat_map(|(_, steps)| &steps.specs);
-    explored.examined = of_states.chain(of_steps).copied().lean_collect();
+    explored.examined = of_states.chain(of_steps).copied().collect();
     Ok(Some(explored))
 }
 
@@ -441,7 +440,7 @@ impl Explored {
             due: 0,
             admitted: 0,
             found: vec![],
-            examined: SortedSet::new(),
+            examined: BTreeSet::new(),
             layer_sizes: vec![],
             summary: None,
         }
@@ -524,7 +523,7 @@ impl Explored {
                 cut_off = CutOff::AfterHalt;
             }
 
-            let mut next = SortedSet::new();
+            let mut next = BTreeSet::new();
             let result = stepper.successors(
                 row,
                 &self.firsts,

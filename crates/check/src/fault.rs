@@ -33,7 +33,6 @@ use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind};
 use heardof_core::machine::Subject;
 use heardof_core::{Datum, Faults, Machine, Pid, Set, Sort};
-use heardof_lean::LeanSort;
 use signed::{Forger, TooMany};
 
 /// The most forgeries of a round that are enumerated.
@@ -96,7 +95,7 @@ pub fn faults(
             {
                 all.push(with_byzantine(machine, facts, parameters, bounds, byzantine)?);
             }
-            all.lean_sort_by_key(|fault| (fault.byzantine.count_ones(), fault.byzantine));
+            all.sort_by_key(|fault| (fault.byzantine.count_ones(), fault.byzantine));
             Ok(all)
         }
     }

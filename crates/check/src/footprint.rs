@@ -9,7 +9,7 @@
 //! the round and the other fields are.
 
 use heardof_core::typed::{Effects, Expr, Function, Node, Pattern, Typed, Variable};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// A set of fields of the state.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -267,7 +267,7 @@ pub fn fields_read(typed: &Typed, body: &Expr, is_state: &dyn Fn(&Expr) -> bool)
     });
     let bodies: Vec<&Expr> = typed.reachable(callees).into_iter().chain([body]).collect();
     // The ids of the variables that may hold such a state.
-    let mut aliases = SortedSet::new();
+    let mut aliases = BTreeSet::new();
     loop {
         let is_tracked = |e: &Expr| {
             is_state(e) || e.variable().is_some_and(|variable| aliases.contains(&variable.id))

@@ -29,8 +29,8 @@ use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::typed::{Effects, Typed};
-use heardof_lean::SortedSet;
 use search::{Searched, Task, poll, search};
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -101,7 +101,7 @@ pub fn assess_induction(
     let largest = facts.sizes.least().max(given.first_faulty(machine, &facts)?.unwrap_or(0)).max(4);
     let (mut report, mut coverage, mut incomplete) =
         (InductionReport::default(), Coverage::default(), None);
-    let mut with_inputs = SortedSet::new();
+    let mut with_inputs = BTreeSet::new();
     for n in options.n.clone().unwrap_or(2..=largest) {
         let mut sum = InductionFigures { n, ..Default::default() };
         let result = tasks(machine, &facts, &options, n, monitor.signals).and_then(|tasks| {
@@ -254,7 +254,7 @@ fn tasks(
             let interchangeable = facts.asymmetric.is_none()
                 && a.faults.is_none()
                 && typed.as_ref().is_ok_and(|typed| !reads_parameters(typed, k));
-            let mut leaders = SortedSet::new();
+            let mut leaders = BTreeSet::new();
             let scheduled: Result<Vec<_>, _> = all
                 .iter()
                 .map(|d| crate::coordinators::schedules(a, facts, n, d, phase + 1))
@@ -319,8 +319,8 @@ fn first_states(
         return Ok(vec![vec![values_of("inputs", &a.input, bounds)?.swap_remove(0); bounds.n]]);
     }
     let all = Inputs::new(&a.input, bounds, groups, 0, byzantine)?;
-    let mut seen = SortedSet::new();
-    let of_followers = |inputs: &[Datum]| -> SortedSet<(u64, Datum)> {
+    let mut seen = BTreeSet::new();
+    let of_followers = |inputs: &[Datum]| -> BTreeSet<(u64, Datum)> {
         inputs
             .iter()
             .enumerate()

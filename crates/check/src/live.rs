@@ -28,8 +28,7 @@ use crate::step::Stepper;
 use cycle::recurring;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::typed::Constructor;
-use heardof_lean::LeanSort;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// The rules of a good phase, one for each stage, round by round; and of any phase.
 pub struct Phases {
@@ -63,7 +62,7 @@ pub struct Liveness {
     /// one.
     pub bound: usize,
     /// The stages whose good phase some state admits.
-    pub admitted: SortedSet<usize>,
+    pub admitted: BTreeSet<usize>,
     /// What was evaluated, and what was left undecided.
     pub(crate) coverage: Coverage,
     /// States at a phase boundary, not terminated, from which the predicates admit no phase at all:
@@ -507,7 +506,7 @@ impl Liveness {
         if self.blocked[0] == 0 && !uses_round {
             self.blocked[0] = told;
         }
-        untold.lean_sort_by_key(|(_, certain)| !certain);
+        untold.sort_by_key(|(_, certain)| !certain);
         for (state, certain) in untold {
             for spec in terminations {
                 if !all_hold(

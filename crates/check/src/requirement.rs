@@ -14,7 +14,7 @@ use crate::options::CheckError;
 use crate::scope::Scope;
 use heardof_core::coverage::{Element, Gap};
 use heardof_core::ir::{Algorithm, SpecKind};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// The complete result of a check: a [`Report`](crate::Report) or an
@@ -261,9 +261,9 @@ pub(crate) fn is_liveness(kind: &SpecKind) -> bool {
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Coverage {
     /// Functions that were evaluated on some state or step.
-    pub(crate) examined: SortedSet<usize>,
+    pub(crate) examined: BTreeSet<usize>,
     /// Functions that a pass left undecided.
-    doubts: SortedMap<usize, Reason>,
+    doubts: BTreeMap<usize, Reason>,
 }
 
 impl Coverage {

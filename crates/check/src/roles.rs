@@ -28,7 +28,7 @@ impl Groups {
     }
 
     pub(crate) fn of(parameters: &Datum, n: usize) -> Groups {
-        let mut by_role = heardof_lean::SortedMap::new();
+        let mut by_role = std::collections::BTreeMap::new();
         for process in Pid::all(n) {
             *by_role.entry(roles::role_of(parameters, process)).or_insert(0) |=
                 1 << process.index();
@@ -98,7 +98,7 @@ fn next_order(order: &[Datum]) -> Option<Vec<Datum>> {
 mod tests {
     use super::*;
     use heardof_core::Sort;
-    use heardof_lean::SortedSet;
+    use std::collections::BTreeSet;
 
     fn assignment(sizes: &[usize]) -> Datum {
         let map = Sort::Map(Box::new(Sort::Pid), Box::new(Sort::Nat));
@@ -110,7 +110,7 @@ mod tests {
     fn every_order_of_the_roles_is_listed_once() {
         for (sizes, count) in [(&[3][..], 1), (&[1, 2], 3), (&[2, 2], 6), (&[1, 2, 3], 60)] {
             let all = arrangements(&assignment(sizes)).expect("they are few");
-            assert_eq!((all.len(), SortedSet::from_iter(&all).len()), (count, count), "{sizes:?}");
+            assert_eq!((all.len(), BTreeSet::from_iter(&all).len()), (count, count), "{sizes:?}");
         }
         assert!(matches!(arrangements(&assignment(&[4, 4, 4])), Err(CheckError::TooLarge { .. })));
     }

@@ -41,7 +41,6 @@ use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Datum, Sort};
-use heardof_lean::LeanSort;
 
 /// The figures of one size and one value of the parameters.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -606,13 +605,13 @@ fn smallest_of_each(mut violations: Vec<Violation>) -> Vec<Violation> {
     let size = |v: &Violation| {
         (v.run.n, v.run.rounds.len(), v.run.byzantine.len(), v.run.altered(), v.run.dropped())
     };
-    violations.lean_sort_by(|x, y| {
+    violations.sort_by(|x, y| {
         x.property.cmp(&y.property).then(x.kind.cmp(&y.kind)).then(size(x).cmp(&size(y)))
     });
     violations.dedup_by(|later, earlier| {
         later.property == earlier.property && later.kind == earlier.kind
     });
-    violations.lean_sort_by_key(size);
+    violations.sort_by_key(size);
     violations
 }
 

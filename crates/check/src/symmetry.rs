@@ -20,8 +20,8 @@ use heardof_core::typed::{
     AdapterOp, Bound, Builtin, ConsumerOp, Effects, Expr, Function, HeardOfOp, Loop, MailboxOp,
     MapOp, Node, OptionOp, SetOp, SourceOp, SystemOp, Ty, Typed, ValueOp, WordOp,
 };
-use heardof_lean::SortedSet;
 use keys::{Path, path};
+use std::collections::BTreeSet;
 
 /// Operations that panic only in some algorithms.
 #[derive(Clone, Copy)]
@@ -39,7 +39,7 @@ pub(crate) fn broken_by(typed: &Typed, roots: &[&Function], panics: Panics) -> O
     for body in typed.reachable(roots.iter().copied()) {
         body.walk(&mut |e| reason = reason.take().or_else(|| distinguishes(typed, e)));
     }
-    let mut search = Search { typed, panics, ranging: ranging(typed), visited: SortedSet::new() };
+    let mut search = Search { typed, panics, ranging: ranging(typed), visited: BTreeSet::new() };
     let mut stops_early = |function: &&Function| {
         let spec = typed
             .specs
@@ -238,8 +238,8 @@ struct Search<'a> {
     typed: &'a Typed,
     panics: Panics,
     /// The variables that range over correct processes.
-    ranging: SortedSet<u32>,
-    visited: SortedSet<(usize, Option<bool>)>,
+    ranging: BTreeSet<u32>,
+    visited: BTreeSet<(usize, Option<bool>)>,
 }
 
 impl Search<'_> {
@@ -349,8 +349,8 @@ impl Search<'_> {
 }
 
 /// The variables that the quantifiers of `System` and `HeardOf` bind.
-fn ranging(typed: &Typed) -> SortedSet<u32> {
-    let mut found = SortedSet::new();
+fn ranging(typed: &Typed) -> BTreeSet<u32> {
+    let mut found = BTreeSet::new();
     for body in typed.reachable(typed.all_functions()) {
         body.walk(&mut |e| {
             if let Node::Builtin(op, args) = &e.node

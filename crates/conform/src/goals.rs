@@ -15,7 +15,7 @@ use heardof_core::typed::Typed;
 use heardof_core::{Datum, Faults, Pid, Program, roles};
 use heardof_explorer::explore::marks;
 use heardof_explorer::scenario::model::Model;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -55,7 +55,7 @@ pub(crate) struct Goals<'a> {
     marked: Program,
     /// They are ordered by address, so no result may depend on their order.
     marks: Vec<Mark>,
-    covered: SortedSet<Goal>,
+    covered: BTreeSet<Goal>,
 }
 
 impl<'a> Goals<'a> {
@@ -71,7 +71,7 @@ impl<'a> Goals<'a> {
 
         let marked = Program::marking(typed.clone(), &marks);
         let marks = marks.into_values().collect();
-        Goals { model, mutants, sizes, marked, marks, covered: SortedSet::new() }
+        Goals { model, mutants, sizes, marked, marks, covered: BTreeSet::new() }
     }
 
     pub(crate) fn has(&self, goal: &Goal) -> bool {

@@ -7,7 +7,7 @@ use crate::case::{Answer, Call, Op, Part, Reaction, Script};
 use heardof_core::Datum;
 use heardof_core::mailbox::Tape;
 use heardof_explorer::scenario::model::Model;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most results of one call, over all states that are still possible.
 const MAX_OUTCOMES: usize = 1 << 14;
@@ -68,7 +68,7 @@ impl<'a> Oracle<'a> {
         let mut outcomes = self.outcomes(script, call).ok_or(Rejection::TooManyOutcomes)?;
 
         for (part, actual) in answer {
-            let allowed = SortedSet::from_iter(outcomes.keys().map(|(it, _)| it.value(*part)));
+            let allowed = BTreeSet::from_iter(outcomes.keys().map(|(it, _)| it.value(*part)));
             if !allowed.contains(actual) {
                 let expected = allowed.into_iter().cloned().collect();
                 let difference = Difference { part: *part, expected, actual: actual.clone() };
@@ -89,8 +89,8 @@ impl<'a> Oracle<'a> {
         &self,
         script: &Script,
         call: Call,
-    ) -> Option<SortedMap<(Reaction, bool), Decisions>> {
-        let mut outcomes = SortedMap::new();
+    ) -> Option<BTreeMap<(Reaction, bool), Decisions>> {
+        let mut outcomes = BTreeMap::new();
         let mut budget = MAX_OUTCOMES;
 
         for (state, decisions) in &self.possible {

@@ -20,7 +20,7 @@ use crate::ir::adversary::{Extension, given_request, is_calm};
 use crate::ir::{SpecKind, schedule};
 use crate::typed::{Constructor, Effects, Spec, Typed};
 use crate::{Datum, Faults, Pid, roles};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// Something that a run can contain.
@@ -66,7 +66,7 @@ impl Element {
 
         // Only a limit can spare a role.
         if extension.is_some_and(|it| !it.limits().is_empty()) {
-            let roles = SortedSet::from_iter(sizes.combinations().flatten());
+            let roles = BTreeSet::from_iter(sizes.combinations().flatten());
             all.extend(roles.iter().copied().filter(|_| roles.len() > 1).map(Element::RestartOf));
         }
         if typed.source.linearizable().is_some() {

@@ -19,8 +19,7 @@ pub use timeline::{Span, Timeline};
 use crate::Datum;
 use crate::program::object::limit;
 use crate::semantics::Stuck;
-use heardof_lean::SortedMap;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 /// What the operations of a run so far leave possible.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -196,7 +195,7 @@ impl Possibility {
 /// another only by having fewer of them is left out.
 #[derive(Default)]
 struct Maximal {
-    abandoned: SortedMap<(Datum, Vec<Slot>), Vec<Vec<Datum>>>,
+    abandoned: BTreeMap<(Datum, Vec<Slot>), Vec<Vec<Datum>>>,
     inserted: usize,
 }
 

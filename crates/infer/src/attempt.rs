@@ -9,7 +9,6 @@ use crate::budget::Budget;
 use crate::naming::Function;
 use crate::source::{extended, joined};
 use heardof_core::ir::Algorithm;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_prove::condition::{Condition, Hypothesis, Problem};
 use heardof_prove::lower::lower;
 use heardof_prove::origin::Origin;
@@ -17,6 +16,7 @@ use heardof_prove::prove::{self, Method, Verdict};
 use heardof_prove::requirement::{Outcome, Status};
 use heardof_prove::solver::SolverError;
 use heardof_prove::ways::Ways;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -95,14 +95,14 @@ pub(crate) struct Prover<'a> {
     budget: &'a Budget<'a>,
     /// By the name of a condition and the body of its goal, the bodies of the inferred functions
     /// that its proof uses.
-    proved: SortedMap<(String, String), Vec<String>>,
+    proved: BTreeMap<(String, String), Vec<String>>,
     /// What has led to the proofs.
     pub ways: Ways,
 }
 
 impl<'a> Prover<'a> {
     pub fn new(algorithm: &'a Algorithm, settings: &'a Settings, budget: &'a Budget<'a>) -> Self {
-        Prover { algorithm, settings, budget, proved: SortedMap::new(), ways: Ways::new() }
+        Prover { algorithm, settings, budget, proved: BTreeMap::new(), ways: Ways::new() }
     }
 
     /// Tries the conditions of the `functions` and the `wanted` ones, each with the work of
@@ -110,7 +110,7 @@ impl<'a> Prover<'a> {
     pub fn attempt(
         &mut self,
         functions: &[&Function],
-        wanted: &SortedSet<&str>,
+        wanted: &BTreeSet<&str>,
         timeout: Duration,
     ) -> Result<Vec<Open>, SolverError> {
         let lacking = |function: &Function| Open {
@@ -125,7 +125,7 @@ impl<'a> Prover<'a> {
         let lowering = lower(&algorithm, self.settings.budget);
         let inferred =
             |name: &str| functions.iter().copied().find(|function| function.name == name);
-        let mut owners = SortedMap::new();
+        let mut owners = BTreeMap::new();
         for requirement in lowering.requirements.iter() {
             let Some(function) = inferred(&requirement.name) else { continue };
             owners.extend(requirement.conditions.iter().map(|name| (name.as_str(), function)));

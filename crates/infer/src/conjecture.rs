@@ -9,10 +9,9 @@ use crate::rows::Literal;
 use crate::search::{ClauseId, Failure, Item, Search};
 use crate::survey::MAX_PROCESSES;
 use crate::system::System;
-use heardof_lean::{LeanCollect, LeanSort};
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::OpenGoal;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The work of a glance at all requirements, in propagations.
 const GLANCE_WORK: u64 = 40_000_000;
@@ -38,13 +37,13 @@ struct Group {
 #[derive(Clone)]
 pub(crate) struct Conjecture {
     /// By requirement, the names of its conditions and the items that they need.
-    pub implied: Vec<(Vec<String>, SortedSet<Item>)>,
+    pub implied: Vec<(Vec<String>, BTreeSet<Item>)>,
 }
 
 impl Conjecture {
     /// Each clause with the rounds before which it is needed.
-    pub fn clauses(&self) -> SortedMap<ClauseId, SortedSet<usize>> {
-        let mut clauses: SortedMap<ClauseId, SortedSet<usize>> = SortedMap::new();
+    pub fn clauses(&self) -> BTreeMap<ClauseId, BTreeSet<usize>> {
+        let mut clauses: BTreeMap<ClauseId, BTreeSet<usize>> = BTreeMap::new();
         self.implied
             .iter()
             .flat_map(|(_, items)| items)
@@ -52,13 +51,13 @@ impl Conjecture {
         clauses
     }
     /// The conditions that need some clause.
-    pub fn conditions(&self) -> SortedSet<&str> {
+    pub fn conditions(&self) -> BTreeSet<&str> {
         self.implied
             .iter()
             .filter(|(_, items)| !items.is_empty())
             .flat_map(|(names, _)| names)
             .map(String::as_str)
-            .lean_collect()
+            .collect()
     }
 }
 
@@ -104,9 +103,7 @@ impl<'a> Conjecturer<'a> {
             }
         }
         // Definedness comes first, because the formulas of a round say nothing true without it.
-        groups.lean_sort_by_key(|((is_liveness, requirement), _)| {
-            (*is_liveness, requirement.is_some())
-        });
+        groups.sort_by_key(|((is_liveness, requirement), _)| (*is_liveness, requirement.is_some()));
         Conjecturer {
             system,
             account: budget.account(),
@@ -221,7 +218,7 @@ impl<'a> Conjecturer<'a> {
 
     /// The requirements, apart from those about liveness, that a conjecture does not imply. `None`
     /// stands for definedness.
-    pub fn lacking(&self, conjecture: &Conjecture) -> SortedSet<Option<String>> {
+    pub fn lacking(&self, conjecture: &Conjecture) -> BTreeSet<Option<String>> {
         let is_implied = |goal: &OpenGoal| {
             conjecture.implied.iter().any(|(names, _)| names.contains(&goal.condition.name))
         };
@@ -231,6 +228,6 @@ impl<'a> Conjecturer<'a> {
             .goals
             .iter()
             .filter(|goal| goal.condition.kind != ConditionKind::Liveness && !is_implied(goal));
-        goals.map(|goal| goal.requirement.clone()).lean_collect()
+        goals.map(|goal| goal.requirement.clone()).collect()
     }
 }

@@ -6,14 +6,13 @@
 //! Example: if a round sets `reply` from `row` and `client_of`, then a clause about `reply` and
 //! `asked` depends on these four fields.
 
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_prove::lower::open::Open;
 use heardof_prove::term::{Fun, Role, Term, TermNode, Terms};
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) struct Influence {
     /// By round, for each symbol that it computes the symbols that occur together with it.
-    rounds: Vec<SortedMap<Fun, SortedSet<Fun>>>,
+    rounds: Vec<BTreeMap<Fun, BTreeSet<Fun>>>,
     /// By atom, its symbols of the state before a round.
     atoms: Vec<Vec<Fun>>,
 }
@@ -26,7 +25,7 @@ impl Influence {
             let mut conjuncts = vec![];
             round.through.iter().for_each(|formula| split(terms, *formula, &mut conjuncts));
 
-            let mut together: SortedMap<Fun, SortedSet<Fun>> = SortedMap::new();
+            let mut together: BTreeMap<Fun, BTreeSet<Fun>> = BTreeMap::new();
             for conjunct in conjuncts {
                 let symbols = terms.occurring(&[conjunct]);
                 let has_role =
@@ -50,7 +49,7 @@ impl Influence {
 
     /// For each atom, whether it reads a part of the state that has no influence on the formulas.
     pub fn unrelated(&self, terms: &Terms, round: usize, formulas: &[Term]) -> Vec<bool> {
-        let mut related: SortedSet<Fun> = terms.occurring(formulas).into_iter().lean_collect();
+        let mut related: BTreeSet<Fun> = terms.occurring(formulas).into_iter().collect();
         let mut pending: Vec<Fun> = related.iter().copied().collect();
         while let Some(symbol) = pending.pop() {
             let sources = self.rounds[round].get(&symbol).into_iter().flatten();

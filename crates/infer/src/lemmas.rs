@@ -21,12 +21,11 @@ use crate::rows::{Allowed, Grammar, Literal};
 use crate::system::System;
 use crate::term::{self, Node, OLD};
 use heardof_core::ir::Algorithm;
-use heardof_lean::LeanSort;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_prove::lower::open::OpenGoal;
 use heardof_prove::origin::Origin;
 use heardof_prove::slice::counts_values;
 use heardof_prove::term::Term;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The work for the lemmas of one condition, in propagations.
 const WORK: u64 = 60_000_000;
@@ -48,7 +47,7 @@ pub(crate) enum Wanted<'a> {
 pub(crate) fn lemmas(
     algorithm: &Algorithm,
     wanted: Wanted<'_>,
-    rejected: &SortedSet<String>,
+    rejected: &BTreeSet<String>,
     budget: &Budget<'_>,
 ) -> Vec<Function> {
     let scope = Scope { span: Span::Step, pass: &pass::TYPES, properties: &[] };
@@ -82,7 +81,7 @@ pub(crate) fn lemmas(
         account: budget.account(),
         work: 0,
     };
-    let mut found: SortedMap<Vec<Literal>, SortedSet<usize>> = SortedMap::new();
+    let mut found: BTreeMap<Vec<Literal>, BTreeSet<usize>> = BTreeMap::new();
     for goal in system.open.goals.iter().filter(|goal| has_round(&goal.condition)) {
         let stage = match wanted {
             Wanted::Counting if counts_values(&system.open.terms, goal.condition.goal) => {
@@ -170,7 +169,7 @@ impl Search<'_> {
                 lemmas.push(self.exclude(instance, *round, limit, &condition.name)?);
             }
         }
-        lemmas.lean_sort_by_key(|lemma| self.grammar.cost(lemma));
+        lemmas.sort_by_key(|lemma| self.grammar.cost(lemma));
         for position in (0..lemmas.len()).rev() {
             let lemma = lemmas.remove(position);
             if !self.instances.iter_mut().all(|instance| ask(instance, &lemmas).follows()) {

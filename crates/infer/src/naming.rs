@@ -13,8 +13,8 @@ use crate::term::{BODY, I, IGNORED, J, K, M, NEW, OLD, S, Term, forall_pairs, pa
 use heardof_core::describe::snake_case;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::components::written_name;
-use heardof_lean::SortedSet;
 use layout::Body;
+use std::collections::BTreeSet;
 
 /// A name has further words only while it is shorter than this.
 const NAME_LENGTH: usize = 40;
@@ -38,9 +38,9 @@ pub(crate) fn functions(
     algorithm: &Algorithm,
     atoms: &[Atom],
     span: Span,
-    clauses: &[(&[Literal], SortedSet<usize>)],
+    clauses: &[(&[Literal], BTreeSet<usize>)],
 ) -> Vec<Function> {
-    let with_mark = |(literals, rounds): &(&[Literal], SortedSet<usize>)| {
+    let with_mark = |(literals, rounds): &(&[Literal], BTreeSet<usize>)| {
         // A mark names a component as a whole, so the proof may refute the clause in a further round.
         let mut rounds: Vec<&str> =
             rounds.iter().map(|round| written_name(&algorithm.rounds[*round].name)).collect();
@@ -68,7 +68,7 @@ fn marked(
     span: Span,
     clauses: Vec<(Vec<Literal>, String)>,
 ) -> Vec<Function> {
-    let mut taken: SortedSet<String> =
+    let mut taken: BTreeSet<String> =
         algorithm.all_functions().map(|function| function.name.clone()).collect();
     let function = |(literals, mark): (Vec<Literal>, String)| {
         let clause = Clause::new(atoms, &literals);
@@ -192,7 +192,7 @@ impl<'a> Clause<'a> {
         let joints = |first, later| std::iter::once(first).chain(std::iter::repeat(later));
         let conclusions = joints("", "_or_").zip(conclusions);
         let premises = joints("_if_", "_and_").zip(premises);
-        let (mut name, mut used) = (String::new(), SortedSet::new());
+        let (mut name, mut used) = (String::new(), BTreeSet::new());
         for (joint, word) in conclusions.chain(premises) {
             if name.len() < NAME_LENGTH && used.insert(word) {
                 name = format!("{name}{joint}{word}");

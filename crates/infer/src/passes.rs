@@ -28,10 +28,9 @@ use crate::written::Property;
 use crate::{End, Found, Settings};
 use heardof_core::ir::Algorithm;
 use heardof_core::typed::Typed;
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedSet;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::solver::SolverError;
+use std::collections::BTreeSet;
 
 /// How often the prover tries what remains of the kept clauses.
 const MAX_ATTEMPTS: usize = 4;
@@ -200,7 +199,7 @@ fn progress(
 
     let conditions = system.open.goals.iter().map(|goal| &goal.condition);
     let wanted = conditions.filter(|condition| condition.kind == ConditionKind::Liveness);
-    let wanted = wanted.map(|condition| condition.name.as_str()).lean_collect();
+    let wanted = wanted.map(|condition| condition.name.as_str()).collect();
     let mut prover = Prover::new(algorithm, settings, budget);
     let open = prover.attempt(&Vec::from_iter(&functions), &wanted, settings.condition)?;
 
@@ -241,7 +240,7 @@ fn keep(
         }
 
         let functions: Vec<&Function> = spare.iter().collect();
-        let open = prover.attempt(&functions, &SortedSet::new(), settings.condition / SHARE)?;
+        let open = prover.attempt(&functions, &BTreeSet::new(), settings.condition / SHARE)?;
         if open.is_empty()
             && let Ok(algorithm) = extended(&found.algorithm, &joined(&spare))
         {

@@ -19,11 +19,10 @@ use crate::source::{extended, joined};
 use crate::system::System;
 use crate::{End, Found, Left, Settings};
 use heardof_core::ir::Algorithm;
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedSet;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::solver::SolverError;
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Stands among the names of requirements for the conditions that all operations are defined.
@@ -77,7 +76,7 @@ struct Refiner<'a> {
     /// The work for one condition.
     timeout: Duration,
     /// The bodies of lemmas that did not help.
-    rejected: SortedSet<String>,
+    rejected: BTreeSet<String>,
 }
 
 /// What one pass finds. If it fails, also its [spare](crate::pass::Pass::has_spare) invariants.
@@ -115,7 +114,7 @@ pub(crate) fn glance(
     if Scale::down(algorithm).is_some() {
         let goals = system.open.goals.iter().map(|goal| &goal.condition);
         let safety = goals.filter(|condition| condition.kind != ConditionKind::Liveness);
-        let wanted = safety.map(|condition| condition.name.as_str()).lean_collect();
+        let wanted = safety.map(|condition| condition.name.as_str()).collect();
         if !first.open.is_empty()
             || !refiner.prover.attempt(&first.functions(), &wanted, refiner.timeout)?.is_empty()
         {
@@ -193,7 +192,7 @@ impl<'a> Refiner<'a> {
                     settings.condition.saturating_mul(factor).min(settings.budget / PATIENCE)
                 }
             },
-            rejected: SortedSet::new(),
+            rejected: BTreeSet::new(),
         }
     }
 
@@ -225,7 +224,7 @@ impl<'a> Refiner<'a> {
                 .timeout
                 .saturating_mul(PATIENCE)
                 .min(self.budget.left() / best.open.len() as u32);
-            best.open = self.prover.attempt(&best.functions(), &SortedSet::new(), timeout)?;
+            best.open = self.prover.attempt(&best.functions(), &BTreeSet::new(), timeout)?;
         }
         Ok(best)
     }
@@ -233,8 +232,8 @@ impl<'a> Refiner<'a> {
     /// Tells the search what the prover could not prove. Returns whether that changes anything.
     fn feed_back(&mut self, candidate: &Candidate) -> bool {
         let suspected = self.system.pass.suspected_size;
-        let sizes: SortedSet<u32> =
-            candidate.open.iter().filter_map(|open| open.refuted.or(suspected)).lean_collect();
+        let sizes: BTreeSet<u32> =
+            candidate.open.iter().filter_map(|open| open.refuted.or(suspected)).collect();
         if sizes.into_iter().any(|n| self.conjecturer.enlarge(n)) {
             return true;
         }

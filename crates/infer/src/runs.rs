@@ -20,9 +20,9 @@ use heardof_core::round::Run;
 use heardof_core::system::SystemData;
 use heardof_core::typed::{Spec, SystemOp, Typed};
 use heardof_core::{Datum, Machine, Pid, Sort};
-use heardof_lean::SortedSet;
 use heardof_prove::witness::random_runs;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
+use std::collections::BTreeSet;
 use std::hash::BuildHasher;
 use std::rc::Rc;
 
@@ -256,7 +256,7 @@ impl Runs {
             self.work += ((run.len() + 1) * (n * n + 4)) as u64 * MESSAGE_WORK;
             let stride = (run.len() / rounds / KEPT_PHASES).max(1);
             for state in run.into_iter().filter(|it| (it.round / rounds).is_multiple_of(stride)) {
-                let shapes = SortedSet::from_iter(state.now.iter().map(outline));
+                let shapes = BTreeSet::from_iter(state.now.iter().map(outline));
                 let alike = outlines.entry((state.round % rounds, shapes)).or_default();
                 *alike += 1;
 
@@ -350,7 +350,7 @@ fn program(typed: &Typed, algorithm: &Algorithm) -> Option<Program> {
 /// A hash of a value without its numbers and ids, and without the repetitions in its collections.
 fn outline(value: &Datum) -> u64 {
     let of_items = |items: &mut dyn Iterator<Item = &Datum>| {
-        FxBuildHasher.hash_one(SortedSet::from_iter(items.map(outline)))
+        FxBuildHasher.hash_one(BTreeSet::from_iter(items.map(outline)))
     };
     let of_parts = |tag: u32, parts: &[Datum]| {
         let add = |hash, part| FxBuildHasher.hash_one((hash, outline(part)));
@@ -370,7 +370,7 @@ fn outline(value: &Datum) -> u64 {
 
 /// Some of the keys of this sort that the collections of a state have.
 fn keys(sort: &Sort, state: &SystemData, key: &Sort) -> Vec<Datum> {
-    let mut found = SortedSet::new();
+    let mut found = BTreeSet::new();
     let mut pending = Vec::from_iter(state.now.iter().map(|own| (sort, own)));
     while let Some(pair) = pending.pop() {
         match pair {

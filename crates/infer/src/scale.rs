@@ -6,7 +6,7 @@
 //! Example: with `USE = 40` and `TTL = 50`, the search has 3 and 5, and finds `s[i].left <= USE`.
 
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Op};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Smaller constants stay. Many clauses would hold only because a timeout is 2.
 const LEAST: u64 = 3;
@@ -17,12 +17,12 @@ const LARGEST: u64 = 10;
 
 /// What replaces each literal. The default replaces none.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
-pub(crate) struct Scale(SortedMap<u64, u64>);
+pub(crate) struct Scale(BTreeMap<u64, u64>);
 
 impl Scale {
     /// `None` if the constants are small already, or too many.
     pub fn down(algorithm: &Algorithm) -> Option<Scale> {
-        let mut literals = SortedSet::new();
+        let mut literals = BTreeSet::new();
         for body in folded(algorithm).all_functions().flat_map(|function| &function.body) {
             body.walk(&mut |e| {
                 if let ExprNode::Nat(value @ LEAST..) = e.node
@@ -36,7 +36,7 @@ impl Scale {
     }
 
     /// Keeps the order of the literals, and their margins if there is room.
-    fn of_literals(literals: &SortedSet<u64>) -> Option<Scale> {
+    fn of_literals(literals: &BTreeSet<u64>) -> Option<Scale> {
         literals.last().filter(|largest| **largest > SMALL)?;
 
         let ranks = literals.iter().copied().zip(LEAST..).collect();
@@ -47,8 +47,8 @@ impl Scale {
     }
 
     /// A literal that reaches or exceeds the sum of two others, or of another and 1, still does.
-    fn with_margins(literals: &SortedSet<u64>) -> Scale {
-        let mut scale = SortedMap::from([(1, 1)]);
+    fn with_margins(literals: &BTreeSet<u64>) -> Scale {
+        let mut scale = BTreeMap::from([(1, 1)]);
         for &literal in literals {
             let mut small = LEAST;
             for (a, small_a) in &scale {

@@ -25,10 +25,10 @@ use crate::pass::Level;
 use crate::rows::{Allowed, Grammar, Literal, Row};
 use crate::runs::Runs;
 use crate::system::System;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_prove::condition::{ConditionKind, Hypothesis};
 use heardof_prove::origin::Origin;
 use heardof_prove::term::Term;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The work for the random runs of one size, in propagations.
 const SAMPLING_WORK: u64 = 3_000_000;
@@ -48,7 +48,7 @@ pub(crate) type ClauseId = usize;
 /// A clause before a round.
 pub(crate) type Item = (usize, ClauseId);
 /// The clauses from which a goal follows.
-type Support = SortedSet<ClauseId>;
+type Support = BTreeSet<ClauseId>;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Goal {
@@ -94,17 +94,17 @@ pub(crate) struct Search<'a> {
     grammars: [Grammar; 2],
     clauses: Vec<Vec<Literal>>,
     /// How many allowed rows each item is known to allow; `None` if one violates it.
-    checked: SortedMap<Item, Option<usize>>,
+    checked: BTreeMap<Item, Option<usize>>,
     /// For each goal and instance, the clauses from which the goal follows there.
-    supports: SortedMap<(Goal, usize), Vec<ClauseId>>,
+    supports: BTreeMap<(Goal, usize), Vec<ClauseId>>,
     /// The conditions about one state that follow only from counts.
-    counting: SortedSet<usize>,
+    counting: BTreeSet<usize>,
     /// The items in the proofs of the conditions so far.
-    established: SortedSet<Item>,
+    established: BTreeSet<Item>,
     /// The clauses that were offered in place of banned ones.
-    offered: SortedSet<ClauseId>,
+    offered: BTreeSet<ClauseId>,
     /// The progress predicates that no condition may assume.
-    omitted: SortedSet<String>,
+    omitted: BTreeSet<String>,
     /// How often a support was computed or lost.
     revisions: u64,
     /// The work outside of the instances.
@@ -138,8 +138,8 @@ impl<'a> Search<'a> {
             established,
             influence: Influence::of(&system.open),
             is_sampled: false,
-            offered: SortedSet::new(),
-            omitted: SortedSet::new(),
+            offered: BTreeSet::new(),
+            omitted: BTreeSet::new(),
             revisions: 0,
             work: 0,
         };
@@ -205,7 +205,7 @@ impl<'a> Search<'a> {
         is_added
     }
     /// From now on, conditions assume all progress predicates but these.
-    pub fn omit(&mut self, predicates: SortedSet<String>) {
+    pub fn omit(&mut self, predicates: BTreeSet<String>) {
         self.supports.retain(|(goal, _), _| !matches!(goal, Goal::Condition(_)));
         self.omitted = predicates;
     }
@@ -260,7 +260,7 @@ impl<'a> Search<'a> {
         if level != self.level {
             self.use_level(level);
         }
-        let mut items = SortedSet::new();
+        let mut items = BTreeSet::new();
         // Small systems refute most clauses, and cheaply.
         for sizes in 1..=self.instances.len() {
             items = loop {
@@ -280,8 +280,8 @@ impl<'a> Search<'a> {
         mut goals: Vec<Goal>,
         sizes: usize,
         go_on: &dyn Fn(&Self) -> bool,
-    ) -> Result<Option<SortedSet<Item>>, Failure> {
-        let mut items = SortedSet::new();
+    ) -> Result<Option<BTreeSet<Item>>, Failure> {
+        let mut items = BTreeSet::new();
         let mut next = 0;
         while let Some(&goal) = goals.get(next) {
             next += 1;
@@ -295,7 +295,7 @@ impl<'a> Search<'a> {
     }
 
     /// Adds the support of a goal to the items, and returns what the new ones among them need.
-    fn new_goals(&self, goal: Goal, support: Support, items: &mut SortedSet<Item>) -> Vec<Goal> {
+    fn new_goals(&self, goal: Goal, support: Support, items: &mut BTreeSet<Item>) -> Vec<Goal> {
         let own = support.into_iter().map(|clause| (self.round(goal), clause));
         own.filter(|item| items.insert(*item)).flat_map(|item| self.goals(item)).collect()
     }
@@ -338,10 +338,10 @@ impl<'a> Search<'a> {
         &mut self,
         goal: Goal,
         sizes: usize,
-        needed: &SortedSet<Item>,
+        needed: &BTreeSet<Item>,
         go_on: &dyn Fn(&Self) -> bool,
     ) -> Result<Option<Support>, Failure> {
-        let (round, mut support) = (self.round(goal), SortedSet::new());
+        let (round, mut support) = (self.round(goal), BTreeSet::new());
         for instance in 0..sizes {
             let known = self.supports.remove(&(goal, instance));
             let mut alive = known.clone().unwrap_or_default();
@@ -418,7 +418,7 @@ impl<'a> Search<'a> {
     }
 
     /// A clause that excludes the state with these rows.
-    fn exclude(&mut self, goal: Goal, rows: &[Row], needed: &SortedSet<Item>) -> Option<ClauseId> {
+    fn exclude(&mut self, goal: Goal, rows: &[Row], needed: &BTreeSet<Item>) -> Option<ClauseId> {
         match goal {
             Goal::Initial(_) => None,
             // From counts, a property of one state may follow only by induction over n, which the
@@ -456,7 +456,7 @@ impl<'a> Search<'a> {
         &mut self,
         goal: Goal,
         rows: &[Row],
-        needed: &SortedSet<Item>,
+        needed: &BTreeSet<Item>,
         may_count: bool,
     ) -> Option<ClauseId> {
         let (round, rounds) = (self.round(goal), self.allowed.len());

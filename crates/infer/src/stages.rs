@@ -19,10 +19,9 @@ use crate::source::{extended, joined};
 use crate::system::System;
 use crate::term::{J, K, Q};
 use heardof_core::ir::{Algorithm, SpecKind};
-use heardof_lean::SortedSet;
-use heardof_lean::{LeanCollect, LeanSort};
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::origin::Origin;
+use std::collections::BTreeSet;
 
 /// The most candidates. The dearest are the first to go.
 const MAX_CANDIDATES: usize = 64;
@@ -30,7 +29,7 @@ const MAX_CANDIDATES: usize = 64;
 const WORK: [u64; 2] = [15_000_000, 150_000_000];
 
 /// Positions among the candidates.
-type Stage = SortedSet<usize>;
+type Stage = BTreeSet<usize>;
 
 /// Whether the algorithm claims termination, and has no stages that could imply it.
 pub(crate) fn are_lacking(algorithm: &Algorithm, system: &System) -> bool {
@@ -113,7 +112,7 @@ fn candidates(system: &System) -> Vec<Literal> {
             && instances.last_mut().is_some_and(|largest| largest.allows(&[*literal]))
     });
 
-    found.lean_sort_by_key(|(cost, _)| *cost);
+    found.sort_by_key(|(cost, _)| *cost);
     found.into_iter().take(MAX_CANDIDATES).map(|(_, literal)| literal).collect()
 }
 
@@ -134,8 +133,7 @@ impl Ladder<'_> {
         let mut previous = Stage::new();
         while stages.len() < MAX_STAGES {
             let all = 0..self.first.len();
-            let mut stage: Stage =
-                all.filter(|own| self.is_reached(*own, &previous)).lean_collect();
+            let mut stage: Stage = all.filter(|own| self.is_reached(*own, &previous)).collect();
             while let Some(lost) = stage.iter().copied().find(|own| !self.is_kept(*own, &stage)) {
                 stage.remove(&lost);
             }
@@ -199,7 +197,7 @@ impl Ladder<'_> {
     /// Whether there are goals, and all follow from these of the `predicates`.
     fn follow(&mut self, goals: &[usize], predicates: &[Function], assumed: &Stage) -> bool {
         let omitted = predicates.iter().enumerate().filter(|(own, _)| !assumed.contains(own));
-        self.search.omit(omitted.map(|(_, function)| function.name.clone()).lean_collect());
+        self.search.omit(omitted.map(|(_, function)| function.name.clone()).collect());
 
         let limit = WORK[1].min(self.search.work() + WORK[0]);
         let go_on = |search: &Search<'_>| {

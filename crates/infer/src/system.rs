@@ -20,8 +20,6 @@ use crate::term::{self, I, J, K};
 use heardof_check::run::role_sizes;
 use heardof_core::ir::{Algorithm, Boundary, SpecKind, SpecText};
 use heardof_core::typed::Typed;
-use heardof_lean::LeanSort;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::{Open, OpenAtom, open};
 use heardof_prove::origin::Origin;
@@ -29,6 +27,7 @@ use heardof_prove::slice::counts_values;
 use heardof_prove::solver::Choice;
 use heardof_prove::term::{Sort, Term, TermNode};
 use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The most atoms that are lowered. The dearest are the first to go, but no property.
@@ -87,7 +86,7 @@ impl System {
         let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
         let mut atoms = atoms(&typed, &open(algorithm, 0)?, &pass.atoms, span, properties, survey);
         if atoms.len() > MAX_ATOMS {
-            atoms.lean_sort_by_key(|atom| {
+            atoms.sort_by_key(|atom| {
                 let cost = atom.costs.iter().flatten().map(|(cost, tier)| (*tier, *cost)).min();
                 cost.filter(|_| atom.property.is_none())
             });
@@ -108,7 +107,7 @@ impl System {
         let dimensions = Dimensions::of(&open);
         let dimensions =
             if pass.sizes == Sizes::Surveyed { dimensions.widened() } else { dimensions };
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let is_useful = |atom: &Atom, formula: Term| {
             !matches!(open.terms.node(formula), TermNode::Bool(_))
                 && dimensions.admit(&open.terms, formula, atom.is_generic)
@@ -353,7 +352,7 @@ fn keys(open: &Open, dimensions: &Dimensions, atoms: &[Atom]) -> Vec<Key> {
     atoms.iter().zip(open.atoms.iter().flatten()).map(&mut key).collect()
 }
 
-fn message_variables(open: &Open, atoms: &[Atom]) -> SortedMap<usize, MessageVariable> {
+fn message_variables(open: &Open, atoms: &[Atom]) -> BTreeMap<usize, MessageVariable> {
     let variable = |(guard, atom): (usize, &Atom)| {
         let round = atom.message.filter(|_| atom.binder.is_some())?;
         let (&history, _) = open.symbols.histories.iter().find(|(_, (own, _))| *own == round)?;

@@ -17,7 +17,6 @@ use crate::typed::forged::{self, ForgedNumbers};
 use crate::typed::{Typed, ghost};
 use builder::{Builder, Site, SiteKind};
 use graph::{Id, Quantity, Scale, Solver, power_of_two};
-use heardof_lean::SortedSet;
 use heardof_model::{MAX_PROCESSES, Sort};
 use sources::{Origin, Sources};
 use std::collections::BTreeSet;
@@ -52,7 +51,7 @@ pub struct Growth {
     /// The bound on each point with the least sizes.
     least: Vec<f64>,
     /// The addresses of the sites with a forged operand.
-    forged: SortedSet<usize>,
+    forged: BTreeSet<usize>,
     /// The numbers that are forged or fast.
     marked: ForgedNumbers,
 }

@@ -14,9 +14,9 @@ use crate::components::{Component, function};
 use crate::describe::members::called;
 use crate::sorts::{self, Ty};
 use crate::typed::{Effects, Typed};
-use heardof_lean::SortedSet;
 use heardof_model::ir::local::{COMPONENT, LOCAL};
 use heardof_model::ir::{Algorithm, Field, Function, Round, Sort, Speaks, SpecKind, SpecText};
+use std::collections::BTreeSet;
 
 /// The only field of an object, an operation or an answer of the general algorithm.
 const NUMBER: &str = "heardof_number";
@@ -125,9 +125,9 @@ struct Instance<'a> {
     /// The name of the type parameter for answers.
     answer_parameter: &'a str,
     /// The helpers that `apply` and `default` need, with these two.
-    of_object: SortedSet<String>,
+    of_object: BTreeSet<String>,
     /// The helpers that the other functions need.
-    of_algorithm: SortedSet<String>,
+    of_algorithm: BTreeSet<String>,
 }
 
 impl<'a> Instance<'a> {
@@ -285,9 +285,9 @@ fn needed<'a>(
     algorithm: &'a Algorithm,
     mut pending: Vec<&'a Function>,
     excluded: &[String],
-) -> Option<SortedSet<String>> {
+) -> Option<BTreeSet<String>> {
     let resolution = sorts::resolve(algorithm).ok()?;
-    let mut names = SortedSet::from_iter(pending.iter().map(|it| it.name.clone()));
+    let mut names = BTreeSet::from_iter(pending.iter().map(|it| it.name.clone()));
 
     while let Some(caller) = pending.pop() {
         let mut callees = vec![];

@@ -32,7 +32,6 @@ pub(crate) mod ty;
 pub mod typing;
 mod written;
 
-use heardof_lean::{LeanCollect, SortedMap, SortedSet};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::ascription::{self, Ascription, Erased};
@@ -40,7 +39,7 @@ use heardof_model::ir::reserved::{self, LoopSyntax};
 use heardof_model::ir::{Algorithm, Arm, Expr, ExprNode, Function, Lambda, Op, Pos, Speaks};
 use pending::{Pending, Use};
 use resolution::{Callee, Resolution};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use ty::Solver;
 use typing::Signature;
@@ -276,13 +275,13 @@ struct Inference<'a> {
     /// The types of the parameters of the closure that was entered last.
     closure: Vec<Ty>,
     solver: Solver,
-    structs: SortedMap<String, Sort>,
-    generics: SortedMap<String, Sort>,
+    structs: BTreeMap<String, Sort>,
+    generics: BTreeMap<String, Sort>,
     own: OwnTypes,
     /// The functions that texts may call, by name.
     signatures: BTreeMap<String, Signature>,
     /// Those of them that take `self`.
-    methods: SortedSet<String>,
+    methods: BTreeSet<String>,
     vars: Vec<(&'a str, Ty)>,
     function: String,
     at: Pos,
@@ -305,7 +304,7 @@ struct Inference<'a> {
 
 type Inferred<T> = Result<T, SortError>;
 
-fn collect(sort: &Sort, structs: &mut SortedMap<String, Sort>) {
+fn collect(sort: &Sort, structs: &mut BTreeMap<String, Sort>) {
     match sort {
         _ if let Some(contents) = sort.as_btree() => collect(contents, structs),
         _ if let Some(parts) = sort.as_result() => parts.iter().for_each(|s| collect(s, structs)),
@@ -333,7 +332,7 @@ fn parameter(
     function: &Function,
     name: &str,
     state: &Sort,
-    structs: &SortedMap<String, Sort>,
+    structs: &BTreeMap<String, Sort>,
 ) -> Option<Ty> {
     let owner = function.name.split_once("::").map_or(Some(state), |(owner, _)| structs.get(owner));
     owner.filter(|_| name == "self").map(Ty::of)
@@ -341,7 +340,7 @@ fn parameter(
 
 impl<'a> Inference<'a> {
     fn new(algorithm: &'a Algorithm) -> Self {
-        let mut structs = SortedMap::new();
+        let mut structs = BTreeMap::new();
         let sorts = algorithm.declared_sorts();
         sorts.iter().for_each(|s| collect(s, &mut structs));
         let mut solver = Solver::default();
@@ -363,11 +362,11 @@ impl<'a> Inference<'a> {
             generics: algorithm
                 .type_parameters()
                 .map(|(name, _, sort)| (name.clone(), sort.clone()))
-                .lean_collect(),
+                .collect(),
             methods: callable(algorithm)
                 .filter(|f| f.params.first().is_some_and(|p| p == "self"))
                 .map(|f| f.name.clone())
-                .lean_collect(),
+                .collect(),
             ..Self::around(
                 [&algorithm.state, &algorithm.parameters, &algorithm.request],
                 solver,
@@ -381,7 +380,7 @@ impl<'a> Inference<'a> {
             sorts.into_iter().flat_map(collections::array_elements).collect();
         inference.resolution.changing = callable(algorithm)
             .map(|f| (f.name.as_str(), reserved::changed_parameters(f)))
-            .lean_collect();
+            .collect();
         inference
     }
 
@@ -389,21 +388,21 @@ impl<'a> Inference<'a> {
     fn around(
         [state, parameters, request]: [&Sort; 3],
         solver: Solver,
-        structs: SortedMap<String, Sort>,
+        structs: BTreeMap<String, Sort>,
         signatures: BTreeMap<String, Signature>,
     ) -> Self {
         Inference {
             array_elements: structs.values().flat_map(collections::array_elements).collect(),
             solver,
             structs,
-            generics: SortedMap::new(),
+            generics: BTreeMap::new(),
             own: OwnTypes {
                 has_durations: false,
                 state: Ty::of(state),
                 parameters: Ty::of(parameters),
                 request: Ty::of(request),
             },
-            methods: signatures.keys().cloned().lean_collect(),
+            methods: signatures.keys().cloned().collect(),
             signatures,
             vars: vec![],
             function: String::new(),
@@ -432,7 +431,7 @@ impl<'a> Inference<'a> {
             .iter()
             .filter(|d| d.is == Demand::Order)
             .filter_map(|d| solver.sort(&d.of, &structs));
-        resolution.ordered = ordered.lean_collect::<SortedSet<Sort>>().into_iter().collect();
+        resolution.ordered = ordered.collect::<BTreeSet<Sort>>().into_iter().collect();
         resolution.literals = literals.iter().map(|(_, ty, ..)| solver.settled(ty)).collect();
         Resolution { structs, ..resolution }
     }

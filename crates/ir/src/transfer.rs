@@ -58,9 +58,8 @@ use crate::typed::{
     Variable,
 };
 use handed::{Alternative, alternatives};
-use heardof_lean::{LeanCollect, SortedSet};
 use heardof_model::ir::{Boundary, Op, Speaks, SpecKind, SpecText};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// The key of [`Transfer::Outputs`] for the answers of a `Linearizable` algorithm, which are in no
@@ -176,15 +175,15 @@ impl Typed {
 struct Reading<'a> {
     typed: &'a Typed,
     /// The fields that no `update` assigns.
-    constant: SortedSet<&'static str>,
+    constant: BTreeSet<&'static str>,
     /// The fields that never change once set, each with the property that says so.
     once: BTreeMap<String, String>,
     /// The sequences, sets and maps that only grow, each with the property that says so.
     growing: BTreeMap<String, String>,
     /// The outputs that are handed on.
-    forwarded: SortedSet<&'static str>,
+    forwarded: BTreeSet<&'static str>,
     /// The outputs that are handed on although nothing says that they are equal.
-    unequal: SortedSet<&'static str>,
+    unequal: BTreeSet<&'static str>,
 }
 
 impl<'a> Reading<'a> {
@@ -193,7 +192,7 @@ impl<'a> Reading<'a> {
         let fields = typed.source.fields.iter().map(|f| f.name);
         let constant = fields
             .filter(|f| !typed.rounds.iter().any(|r| assigns(&r.update, &state, f)))
-            .lean_collect();
+            .collect();
         let (mut once, mut growing) = (BTreeMap::new(), BTreeMap::new());
         for spec in
             typed.specs.iter().filter(|s| s.kind == SpecKind::Property && s.speaks == Speaks::Step)
@@ -217,7 +216,7 @@ impl<'a> Reading<'a> {
     }
 
     fn without_forwarding(self) -> Self {
-        Reading { forwarded: SortedSet::new(), unequal: SortedSet::new(), ..self }
+        Reading { forwarded: BTreeSet::new(), unequal: BTreeSet::new(), ..self }
     }
 
     fn transfer(&self, spec: &Spec) -> Transfer {
@@ -286,7 +285,7 @@ impl<'a> Reading<'a> {
     }
 }
 
-fn quoted(names: SortedSet<&str>) -> String {
+fn quoted(names: BTreeSet<&str>) -> String {
     names.into_iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
 }
 
@@ -459,7 +458,7 @@ impl Reading<'_> {
     /// Why a formula that is not local may tell a cut from a lock-step state.
     fn reason(&self, e: &Expr) -> String {
         let (mut moments, mut changing, mut growing, mut whole) =
-            (SortedSet::new(), SortedSet::new(), SortedSet::new(), false);
+            (BTreeSet::new(), BTreeSet::new(), BTreeSet::new(), false);
         self.looks(e, &mut |look| match look {
             Look::Moment(op) => drop(moments.insert(op.name())),
             Look::Field(Read { field, .. }) if self.growing.contains_key(field) => {

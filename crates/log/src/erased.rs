@@ -16,7 +16,7 @@ use crate::machine::waivers::WaiverReport;
 use crate::machine::{Committed, FaultCell, InnerMachine, Milestone, Standstill, TurnStep};
 use crate::{Embedded, Protocol, ReplicaHandle, Wait, Wake};
 use crate::{Fault, Frozen, SnapshotReader, SnapshotWriter};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Any state machine.
@@ -93,7 +93,7 @@ impl InnerMachine for BoxedMachine<'_> {
         fn digest_job() -> Option<DigestJob>;
         fn deployment() -> Option<&mut dyn Deployment>;
         fn note_milestone(milestone: Milestone);
-        fn skip_commands(indices: &SortedSet<u64>) -> bool;
+        fn skip_commands(indices: &BTreeSet<u64>) -> bool;
     }
 }
 

@@ -11,7 +11,7 @@
 
 use crate::events::{Event, EventSink};
 use crate::program_id::ProgramId;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::str::FromStr;
 
 pub(crate) const ASSUME_UNANSWERED: &str = "HEARDOF_ASSUME_UNANSWERED";
@@ -20,7 +20,7 @@ pub(crate) const ACCEPT_CHANGED_RESULTS: &str = "HEARDOF_ACCEPT_CHANGED_RESULTS"
 #[derive(Clone, Default)]
 pub(crate) struct Remedies {
     /// The indices of commands that may be left out although a run may have answered them.
-    pub(crate) unanswered: SortedSet<u64>,
+    pub(crate) unanswered: BTreeSet<u64>,
     /// Other results than those of the earlier program are only a warning.
     pub(crate) accepts_changed_results: bool,
 }

@@ -23,7 +23,6 @@ mod skolem;
 mod tests;
 
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
-use heardof_lean::{SortedMap, SortedSet};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -79,15 +78,15 @@ pub struct Clauses {
     pub later: Vec<(Fun, Range<usize>)>,
     /// Sort of the elements and template to functor: comprehensions equal up to parameters share
     /// one.
-    templates: SortedMap<(Sort, Term), Fun>,
+    templates: BTreeMap<(Sort, Term), Fun>,
     /// The variables that stand for parameters in templates, by sort and position.
-    formals: SortedMap<(Sort, usize), Var>,
+    formals: BTreeMap<(Sort, usize), Var>,
     /// The variables that stand for the element and for inner binders.
-    inner: SortedMap<(Sort, usize), Var>,
+    inner: BTreeMap<(Sort, usize), Var>,
     /// Whether only the sizes of sets of values matter: see [`Clauses::hide_values`].
     pub(crate) hides_values: bool,
     /// The clauses of the negated goal, if they keep witnesses: see [`Clauses::keep_witnesses`].
-    pub(crate) keeping: SortedSet<usize>,
+    pub(crate) keeping: BTreeSet<usize>,
 }
 
 impl Clauses {
@@ -212,13 +211,13 @@ impl Clauses {
 
     /// Puts the bodies of quantifier-free definitions in the place of memberships.
     pub fn expand(&self, terms: &mut Terms, formula: Term) -> Term {
-        self.expand_within(terms, formula, &mut SortedMap::new())
+        self.expand_within(terms, formula, &mut BTreeMap::new())
     }
     fn expand_within(
         &self,
         terms: &mut Terms,
         formula: Term,
-        memo: &mut SortedMap<Term, Term>,
+        memo: &mut BTreeMap<Term, Term>,
     ) -> Term {
         if let Some(&done) = memo.get(&formula) {
             return done;

@@ -45,7 +45,6 @@ use crate::keys::{self, Classes};
 use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use expand::{Expander, Scope, Short};
-use heardof_lean::{LeanCollect, LeanSort, SortedMap, SortedSet};
 use sparse::Sparse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -227,7 +226,7 @@ impl<'a> Question<'a> {
         let (terms, formulas) = self.asked();
         let mut all: Vec<Scope> =
             (sizes.from.max(1)..=sizes.to).flat_map(|n| scopes(terms, formulas, n)).collect();
-        all.lean_sort_by_key(|scope| scope.short.as_ref().map_or(i64::MAX, |short| short.longest));
+        all.sort_by_key(|scope| scope.short.as_ref().map_or(i64::MAX, |short| short.longest));
         all
     }
 
@@ -310,9 +309,9 @@ fn scopes(terms: &Terms, formulas: &[Term], n: u32) -> Vec<Scope> {
             }
         })
         .collect();
-    let mut numbers: BTreeSet<i64> = (-1..=i64::from(n) + 1).lean_collect();
+    let mut numbers: BTreeSet<i64> = (-1..=i64::from(n) + 1).collect();
     numbers.extend(mentioned.numerals.iter().flat_map(|&k| [k - 1, k, k + 1]));
-    let numbers: BTreeSet<i64> = numbers.into_iter().take(MOST_NUMBERS).lean_collect();
+    let numbers: BTreeSet<i64> = numbers.into_iter().take(MOST_NUMBERS).collect();
     let scope = |opaque: Vec<u32>, bounded: bool| {
         // Of numbers, values of the system only: what is counted follows from them.
         let symbol = |fun: &&Fun| terms.symbol(**fun);
@@ -344,7 +343,7 @@ fn scopes(terms: &Terms, formulas: &[Term], n: u32) -> Vec<Scope> {
             // limits of types.
             let largest =
                 numbers.range(..=MOST_SHORT_NUMBER).last().copied().unwrap_or(0).max(longest + 1);
-            short.frame.numbers = (-1..=largest).lean_collect();
+            short.frame.numbers = (-1..=largest).collect();
             scopes.push(short);
         }
     }
@@ -361,17 +360,17 @@ fn scopes(terms: &Terms, formulas: &[Term], n: u32) -> Vec<Scope> {
 /// What formulas speak of.
 #[derive(Default)]
 struct Mentioned {
-    numerals: SortedSet<i64>,
+    numerals: BTreeSet<i64>,
     /// The sorts of symbols and variables.
-    sorts: SortedSet<Sort>,
+    sorts: BTreeSet<Sort>,
     /// How many constants of a sort there are.
-    constants: SortedMap<Sort, u32>,
-    functions: SortedSet<Fun>,
+    constants: BTreeMap<Sort, u32>,
+    functions: BTreeSet<Fun>,
 }
 
 fn mentioned(terms: &Terms, formulas: &[Term]) -> Mentioned {
     let mut mentioned = Mentioned::default();
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let mut pending = formulas.to_vec();
     while let Some(term) = pending.pop() {
         if !seen.insert(term) {

@@ -50,13 +50,12 @@ use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use count::LastResort;
 use emit::Emitter;
-use heardof_lean::{LeanCollect, LeanSort, SortedMap, SortedSet};
 use instances::{Bounds, Found, Instance, Instances, Rank};
 use model::{Model, Value};
 pub use needed::{needed, needed_parts};
 use price::Pricer;
 use relevant::{Generations, Relevant, Walk};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use triggers::{Scene, Triggers};
 
@@ -218,7 +217,7 @@ pub struct Engine<'a> {
     triggers: Option<Triggers>,
     generations: Generations,
     /// Witness lemmas that were given.
-    given: SortedSet<LemmaKey>,
+    given: BTreeSet<LemmaKey>,
     sums: sums::Sums,
     /// Symbols of the state after the round to those before it.
     unprimed: BTreeMap<Fun, Fun>,
@@ -257,7 +256,7 @@ impl<'a> Engine<'a> {
             .list
             .iter()
             .flat_map(|c| ground_terms(terms, c.matrix, generations.keyed))
-            .collect::<SortedSet<Term>>();
+            .collect::<BTreeSet<Term>>();
         Ok(Engine {
             sums: sums::Sums::new(terms, clauses),
             terms,
@@ -271,7 +270,7 @@ impl<'a> Engine<'a> {
             instances: Instances::new(classes),
             triggers: None,
             generations,
-            given: SortedSet::new(),
+            given: BTreeSet::new(),
             unprimed,
             constants: constants.into_iter().collect(),
             someone,
@@ -434,9 +433,9 @@ impl<'a> Engine<'a> {
 
     /// The false instances of the lowest cost.
     fn assert_instances(&mut self, mut falsified: Vec<(Rank, Instance)>) {
-        falsified.lean_sort();
+        falsified.sort();
         let lowest = falsified[0].0;
-        let mut of_clause: SortedMap<usize, usize> = SortedMap::new();
+        let mut of_clause: BTreeMap<usize, usize> = BTreeMap::new();
         for (_, instance) in falsified.into_iter().take_while(|&(cost, _)| cost == lowest) {
             let count = of_clause.entry(instance.0).or_insert(0);
             *count += 1;
@@ -506,7 +505,7 @@ impl<'a> Engine<'a> {
         let names: Vec<String> =
             applications.iter().map(|&t| self.emitter.name(self.terms, t, &mut ignored)).collect();
         let values = self.solver.values(&names.iter().map(String::as_str).collect::<Vec<_>>())?;
-        let mut numbers = SortedMap::new();
+        let mut numbers = BTreeMap::new();
         let mut read = Vec::new();
         for (&term, value) in applications.iter().zip(&values) {
             read.push((term, number(self.terms.sort(term), &value.to_string(), &mut numbers)));
@@ -524,7 +523,7 @@ const MAX_REALISED: usize = 4;
 
 /// A value as the model has it: integers and truth values as they are, others numbered by their
 /// text.
-fn number(sort: Sort, text: &str, numbers: &mut SortedMap<(Sort, String), Value>) -> Value {
+fn number(sort: Sort, text: &str, numbers: &mut BTreeMap<(Sort, String), Value>) -> Value {
     let plain: String = text.chars().filter(|c| !matches!(c, '(' | ')' | ' ')).collect();
     match (sort, plain.as_str()) {
         (Sort::Bool, value) => Value::from(value == "true"),
@@ -539,9 +538,7 @@ fn number(sort: Sort, text: &str, numbers: &mut SortedMap<(Sort, String), Value>
 /// Symbols with the name of another and a mark behind it are its copies after the round.
 fn unprimed(terms: &Terms) -> BTreeMap<Fun, Fun> {
     let primed = terms.symbols().filter(|(_, s)| s.role == Role::Primed);
-    primed
-        .filter_map(|(fun, s)| Some((fun, terms.find(s.name.trim_end_matches('_'))?)))
-        .lean_collect()
+    primed.filter_map(|(fun, s)| Some((fun, terms.find(s.name.trim_end_matches('_'))?))).collect()
 }
 
 /// The classes of the numbers in the clauses, if there are collections.
@@ -578,7 +575,7 @@ fn classes(terms: &mut Terms, clauses: &Clauses) -> Option<Classes> {
 /// collections, only where a function is applied to them.
 fn ground_terms(terms: &Terms, matrix: Term, keyed: bool) -> Vec<Term> {
     let mut found = Vec::new();
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let mut pending = vec![matrix];
     let n = terms.find("n");
     while let Some(term) = pending.pop() {

@@ -10,8 +10,7 @@
 //! and `term` are another.
 
 use crate::term::{Fun, Role, Sort, Symbol, Term, TermNode, Terms, Var};
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether a collection or a sum occurs in the formulas.
 pub fn occur(terms: &Terms, formulas: &[Term]) -> bool {
@@ -47,8 +46,8 @@ pub enum Place {
 #[derive(Clone, Debug, Default)]
 pub struct Classes {
     /// Leads from every place to the one that represents its class.
-    parents: SortedMap<Place, Place>,
-    keys: SortedSet<Place>,
+    parents: BTreeMap<Place, Place>,
+    keys: BTreeSet<Place>,
     /// How many groups of formulas there are.
     pub(crate) groups: usize,
 }
@@ -63,7 +62,7 @@ impl Classes {
         }
         for (group, formulas) in groups.into_iter().enumerate() {
             classes.groups += 1;
-            let mut walk = Walk { terms, classes: &mut classes, group, seen: SortedMap::new() };
+            let mut walk = Walk { terms, classes: &mut classes, group, seen: BTreeMap::new() };
             formulas.iter().for_each(|&formula| _ = walk.place(formula));
         }
         for sum in terms.sums() {
@@ -108,7 +107,7 @@ impl Classes {
     }
 
     fn join(&mut self, places: impl IntoIterator<Item = Place>) -> Option<Place> {
-        let roots: SortedSet<Place> = places.into_iter().map(|place| self.of(place)).lean_collect();
+        let roots: BTreeSet<Place> = places.into_iter().map(|place| self.of(place)).collect();
         let first = *roots.first()?;
         self.parents.extend(roots.into_iter().skip(1).map(|root| (root, first)));
         Some(first)
@@ -119,7 +118,7 @@ struct Walk<'a> {
     terms: &'a Terms,
     classes: &'a mut Classes,
     group: usize,
-    seen: SortedMap<Term, Option<Place>>,
+    seen: BTreeMap<Term, Option<Place>>,
 }
 
 impl Walk<'_> {

@@ -37,8 +37,8 @@ pub use process::kill_all_before_exit;
 use crate::clock::Stopwatch;
 use crate::effort::Effort;
 use crate::sexp::{self, Sexp};
-use heardof_lean::SortedMap;
 use process::{Process, Silence};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::io::Write;
 use std::path::PathBuf;
@@ -498,7 +498,7 @@ fn launch(
 
 /// What programs were found to be: a process costs as much as an easy proof, and each is asked only
 /// once.
-static KNOWN: Mutex<SortedMap<String, (Brand, Version)>> = Mutex::new(SortedMap::new());
+static KNOWN: Mutex<BTreeMap<String, (Brand, Version)>> = Mutex::new(BTreeMap::new());
 
 /// Which solver `program` is, and that it is recent enough.
 fn version_of(

@@ -28,11 +28,10 @@ mod table;
 mod tests;
 
 pub use checkpoint::Checkpoint;
-use heardof_lean::{SortedMap, SortedSet};
 use lists::Lists;
 pub use notation::Notation;
 pub use show::Wording;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 pub use sums::Sum;
@@ -255,7 +254,7 @@ pub struct Terms {
     /// An estimate of the memory that the terms occupy.
     bytes: usize,
     symbols: Vec<Symbol>,
-    names: SortedMap<String, Fun>,
+    names: BTreeMap<String, Fun>,
     variables: Vec<Sort>,
     variable_names: Lists<u8>,
     sorts: Vec<String>,
@@ -386,7 +385,7 @@ impl Terms {
     }
     /// The symbols that occur in the formulas, and in the definitions of their sums.
     pub fn occurring(&self, formulas: &[Term]) -> BTreeSet<Fun> {
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let mut found = BTreeSet::new();
         let mut pending = formulas.to_vec();
         while let Some(term) = pending.pop() {

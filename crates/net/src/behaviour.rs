@@ -12,12 +12,12 @@ use heardof_core::ir::typed::{
     Constructor, Effects, Expr, Function, Node, Pattern, Typed, Variable,
 };
 use heardof_core::value::digest_bytes;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 /// Equal for two texts only if either can continue a run of the other.
 pub fn behaviour(typed: &Typed) -> u64 {
-    let mut digest = Digest { typed, hash: 0, variables: SortedMap::new(), helpers: vec![] };
+    let mut digest = Digest { typed, hash: 0, variables: BTreeMap::new(), helpers: vec![] };
     let source = &typed.source;
     digest.add(&(&source.state, &source.fields, &source.parameters));
     digest.add(&(&source.request, &source.input, typed.rounds.len()));
@@ -59,7 +59,7 @@ struct Digest<'a> {
     typed: &'a Typed,
     hash: u64,
     /// The number of each variable of the current function.
-    variables: SortedMap<u32, usize>,
+    variables: BTreeMap<u32, usize>,
     /// The indices of the helpers that were called so far.
     helpers: Vec<usize>,
 }

@@ -14,9 +14,8 @@ use crate::{Cluster, NetError, ServeOptions, Served, Service, serve};
 use hdrhistogram::Histogram;
 use heardof_core::Pid;
 use heardof_core::process::Process;
-use heardof_lean::SortedSet;
 use heardof_node::{Alarm, App, InstanceId, Join, Node};
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 /// A process ends when the load has, and it has heard nothing for so long.
@@ -74,7 +73,7 @@ struct Bench<'a, P: Process> {
     /// Whether those that follow are.
     decided: VecDeque<bool>,
     /// The instances that have ended without a decision.
-    halted: SortedSet<InstanceId>,
+    halted: BTreeSet<InstanceId>,
     count: u64,
     proposed: InstanceId,
     /// When the instances from `floor` on were proposed.
@@ -109,7 +108,7 @@ pub fn load<P: Process>(
         round_timeout: cluster.round_timeout,
         floor: 0,
         decided: VecDeque::new(),
-        halted: SortedSet::new(),
+        halted: BTreeSet::new(),
         count: 0,
         proposed: 0,
         proposed_at: VecDeque::new(),

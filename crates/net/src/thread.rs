@@ -2,9 +2,9 @@
 //! loop. Each is a future that yields where it would wait for the network.
 
 use crate::clock::now;
-use heardof_lean::SortedMap;
 use mio::{Events, Poll, Registry, Token};
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::io;
 use std::pin::{Pin, pin};
 use std::rc::Rc;
@@ -90,7 +90,7 @@ impl SharedThread {
 
 fn take_turns(mut poll: Poll, registry: &Rc<Registry>, started: &Receiver<Start>) {
     let (mut nodes, mut events, mut token) =
-        (SortedMap::<Token, (Rc<Waiter>, Task)>::new(), Events::with_capacity(256), Token(0));
+        (BTreeMap::<Token, (Rc<Waiter>, Task)>::new(), Events::with_capacity(256), Token(0));
     loop {
         match started.try_recv() {
             Ok(start) => {

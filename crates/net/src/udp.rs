@@ -4,11 +4,11 @@
 use crate::error::would_block;
 use crate::refused::{Losses, Why};
 use heardof_core::Pid;
-use heardof_lean::SortedMap;
 use heardof_node::limits::MAX_FRAME;
 use mio::net::UdpSocket;
 use mio::{Interest, Registry, Token};
 use socket2::SockRef;
+use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 
@@ -21,7 +21,7 @@ const SOCKET_BUFFER: usize = 4 << 20;
 pub(crate) struct Udp {
     socket: UdpSocket,
     addresses: Vec<SocketAddr>,
-    known: SortedMap<SocketAddr, Pid>,
+    known: BTreeMap<SocketAddr, Pid>,
     buffer: Vec<u8>,
     /// The last turn ended before the datagrams did.
     more: bool,

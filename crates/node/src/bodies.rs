@@ -34,8 +34,8 @@ use crate::wire::{Section, SectionKind};
 use cache::Cache;
 use heardof_core::process::{Process, Rounds};
 use heardof_core::{Pid, Sort};
-use heardof_lean::{SortedMap, SortedSet};
 use packed::Packed;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -83,7 +83,7 @@ struct Peer {
     incarnation: Option<u64>,
     reads_packed: bool,
     /// The packed sections that it may ask for, each with the time when it was sent.
-    sent: SortedMap<Key, (u64, Vec<u8>)>,
+    sent: BTreeMap<Key, (u64, Vec<u8>)>,
     /// The sum of their lengths.
     sent_bytes: usize,
 }
@@ -277,7 +277,7 @@ impl Bodies {
     /// sender, and after another wait all.
     pub(crate) fn take_overdue(&mut self, now: u64) -> Vec<OwnedSection> {
         self.now = now;
-        let mut asked = SortedSet::new();
+        let mut asked = BTreeSet::new();
         let overdue = self
             .held
             .take(|due_at, lack| due_at <= now && (lack.is_postponed || asked.insert(lack.digest)));

@@ -14,7 +14,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::limits::TIMER_RESOLUTION;
 use heardof_core::context::Coin;
 use heardof_core::{Phase, Pid};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// The phase of a coordinator that is down waits for the round time-out divided by this.
 const SHORT_PHASE_DIVISOR: u64 = 2;
@@ -40,7 +40,7 @@ pub(crate) struct Coordinators {
     pub(crate) adapts: bool,
     down: Vec<Pid>,
     /// Until when a process counts as late.
-    late_until: SortedMap<Pid, u64>,
+    late_until: BTreeMap<Pid, u64>,
 }
 
 impl Coordinators {

@@ -11,7 +11,7 @@ pub(crate) use unjoined::Unjoined;
 
 use crate::limits::{EARLY_BYTES, EARLY_BYTES_PER_SENDER, EARLY_PER_SENDER};
 use heardof_core::Pid;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// The approximate overhead of a stored message, in bytes.
 const AROUND: usize = 64;
@@ -68,7 +68,7 @@ impl Kept {
 #[derive(Debug, Default)]
 pub(crate) struct Early {
     /// Payloads by sender and round.
-    shares: SortedMap<Pid, SortedMap<u64, Vec<u8>>>,
+    shares: BTreeMap<Pid, BTreeMap<u64, Vec<u8>>>,
 }
 
 impl Early {

@@ -22,8 +22,8 @@ use heardof_core::process::{Process, Rounds};
 use heardof_core::signatures::Claim;
 use heardof_core::value::{Value, take};
 use heardof_core::{Datum, Pid, Sort, canonical};
-use heardof_lean::SortedMap;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::panic::RefUnwindSafe;
 use std::sync::Arc;
@@ -165,7 +165,7 @@ pub struct Evidence {
     n: usize,
     quorum: usize,
     /// By the [key](Evidence::key) of the statement.
-    known: SortedMap<Vec<u8>, Known>,
+    known: BTreeMap<Vec<u8>, Known>,
     /// Shortens the keys of long statements, once memory matters more than time.
     hash: Option<Hash>,
     /// How many statements the last collection has kept.
@@ -193,7 +193,7 @@ impl Evidence {
             scope,
             n,
             quorum,
-            known: SortedMap::new(),
+            known: BTreeMap::new(),
             hash: None,
             kept: 0,
         }
@@ -268,7 +268,7 @@ impl Evidence {
     pub fn forge(&mut self, round: u64, value: &Datum, out: &mut Vec<u8>) {
         for (claim, statement) in self.claims(value) {
             Pid::all(self.n).for_each(|signer| self.sign(round, signer, &statement));
-            let mut signatures: SortedMap<Pid, Dated> =
+            let mut signatures: BTreeMap<Pid, Dated> =
                 self.signatures(round, claim, &statement).into_iter().collect();
             let signers: Vec<Pid> = if let Claim::Signed(signer, _) = claim {
                 vec![signer]

@@ -26,9 +26,9 @@ use crate::wire::{self, SectionKind};
 use crate::{App, Config, Counters, Engine, Hosted, InstanceId, Join, Node, Output};
 use heardof_core::Pid;
 use heardof_core::process::{Faults, Process};
-use heardof_lean::SortedSet;
 use liar::Liar;
 use signatures::Signatures;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -70,7 +70,7 @@ impl<'a> FaultyMember<'a> {
                 index,
                 parameters: parameters.clone(),
                 inputs: inputs.clone(),
-                finished: SortedSet::new(),
+                finished: BTreeSet::new(),
             };
             Ok(Box::new(Hosted { node, app }))
         };
@@ -180,7 +180,7 @@ struct Proposals<'a, P: Process> {
     index: usize,
     parameters: P::Parameters,
     inputs: Inputs<'a, P>,
-    finished: SortedSet<InstanceId>,
+    finished: BTreeSet<InstanceId>,
 }
 
 impl<P: Process> Twin for Hosted<P, Proposals<'_, P>> {

@@ -30,14 +30,13 @@ use crate::quorums::Quorums;
 use crate::wire::{self, Header, Sections};
 use heardof_core::Pid;
 use heardof_core::value::DecodeError;
-use heardof_lean::SortedSet;
 use heartbeat::Heartbeat;
 use history::History;
 use peer::{Incarnation, Peer, Verdict};
 use roster::{Life, Mismatch, Roster};
 use signers::{Signers, Stance};
 use sponsors::Sponsors;
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 /// A peer that may lie is reported as refused at most once in so many heartbeat intervals.
 const REFUSAL_INTERVALS: u32 = 240;
@@ -77,7 +76,7 @@ pub(crate) struct Guard {
     /// By process. The entry of this one is unused.
     peers: Vec<Peer>,
     /// The peers to which a heartbeat is due.
-    due: SortedSet<Pid>,
+    due: BTreeSet<Pid>,
     pub(crate) tick_at: u64,
     /// The heartbeat intervals since the process was admitted.
     ticks: u32,
@@ -103,7 +102,7 @@ impl Guard {
             history: History::new(),
             stream: None,
             peers: Pid::all(n).map(|_| Peer::new()).collect(),
-            due: SortedSet::new(),
+            due: BTreeSet::new(),
             tick_at: 0,
             ticks: 0,
             standing: Standing::Active,

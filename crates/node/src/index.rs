@@ -7,7 +7,7 @@
 //! entry per instance.
 
 use crate::injected_bug::{Bug, injected};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// Marks an empty cell.
 const NONE: u32 = u32::MAX;
@@ -17,13 +17,13 @@ const SMALLEST: usize = 16;
 pub(crate) struct Index {
     /// (number, place)
     table: Vec<(u64, u32)>,
-    met: SortedMap<u64, u32>,
+    met: BTreeMap<u64, u32>,
     len: usize,
 }
 
 impl Index {
     pub(crate) fn new() -> Index {
-        Index { table: vec![(0, NONE); SMALLEST], met: SortedMap::new(), len: 0 }
+        Index { table: vec![(0, NONE); SMALLEST], met: BTreeMap::new(), len: 0 }
     }
 
     fn cell(&self, id: u64) -> usize {
@@ -97,7 +97,7 @@ mod tests {
     proptest! {
         #[test]
         fn it_is_a_map(steps in proptest::collection::vec((any::<bool>(), 0u64..40, 0u64..4), 0..400)) {
-            let (mut index, mut twin) = (Index::new(), SortedMap::new());
+            let (mut index, mut twin) = (Index::new(), BTreeMap::new());
             for (k, (add, low, high)) in steps.into_iter().enumerate() {
                 // Few low bits and few high ones, so the numbers collide in tables of every size.
                 let id = high << 60 | high << 20 | low;

@@ -9,7 +9,7 @@ use crate::limits::{MAX_LARGE_MESSAGE, MAX_MESSAGE, MAX_TRANSFERS_PER_PEER, TRAN
 use crate::signal::{FRAGMENT_HEADER, Fragment};
 use crate::wire::SectionKind;
 use heardof_core::Pid;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The bytes of a message in one fragment.
@@ -58,7 +58,7 @@ pub(crate) fn window(
 pub(crate) struct Outgoing {
     /// The messages of more than one window whose receivers may ask for the rest, by receiver,
     /// instance and round.
-    uploads: SortedMap<(Pid, InstanceId, u64), Upload>,
+    uploads: BTreeMap<(Pid, InstanceId, u64), Upload>,
     /// Longer messages are lost. With `None`, a message above the limit stops its instance.
     pub(crate) drops_above: Option<usize>,
     /// The length of the last message above the limit.
@@ -152,7 +152,7 @@ impl Outgoing {
 /// The incomplete messages, by sender, instance and round.
 #[derive(Debug)]
 pub(crate) struct Incoming {
-    of: Vec<SortedMap<(InstanceId, u64), Download>>,
+    of: Vec<BTreeMap<(InstanceId, u64), Download>>,
     /// How much longer rounds wait because large values are around, and until when.
     allowance: (u64, u64),
 }
@@ -179,7 +179,7 @@ pub(crate) enum Received {
 
 impl Incoming {
     pub(crate) fn new(n: usize) -> Incoming {
-        Incoming { of: (0..n).map(|_| SortedMap::new()).collect(), allowance: (0, 0) }
+        Incoming { of: (0..n).map(|_| BTreeMap::new()).collect(), allowance: (0, 0) }
     }
 
     pub(crate) fn receive(

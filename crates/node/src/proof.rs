@@ -13,8 +13,8 @@ pub use text::{FormatError, Records};
 use heardof_core::Datum;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::value::digest_bytes;
-use heardof_lean::SortedSet;
 use source::{Generic, Spelling};
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// The result of `prove` for one algorithm.
@@ -48,7 +48,7 @@ const SURROUNDINGS_VERSION: u8 = 3;
 struct Surroundings {
     /// Of the rules by which they were listed, from 1.
     version: u8,
-    digests: SortedSet<u64>,
+    digests: BTreeSet<u64>,
 }
 
 impl Surroundings {

@@ -31,7 +31,6 @@ use crate::injected_bug::{Bug, injected};
 use crate::wire::{CHECKSUM, crc32};
 use heardof_core::Pid;
 use heardof_core::value::take;
-use heardof_lean::SortedMap;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -237,7 +236,7 @@ pub fn recover(owner: &Owner, bytes: &[u8]) -> Result<Recovered, Refusal> {
     }
     owned(owner, bytes)?;
     let mut found = Recovered { log, entries: BTreeMap::new(), whole: HEADER };
-    let mut bodies = SortedMap::new();
+    let mut bodies = BTreeMap::new();
     while found.whole < bytes.len() {
         let rest = &bytes[found.whole..];
         match batch(rest) {
@@ -311,7 +310,7 @@ fn batch(bytes: &[u8]) -> Option<(u64, &[u8])> {
 
 fn apply<'a>(
     mut entries: &'a [u8],
-    bodies: &mut SortedMap<Digest, &'a [u8]>,
+    bodies: &mut BTreeMap<Digest, &'a [u8]>,
     found: &mut BTreeMap<u64, Entry>,
 ) -> Option<()> {
     while !entries.is_empty() {

@@ -17,13 +17,13 @@
 
 use crate::condition::Condition;
 use crate::term::{Fun, Term, TermNode, Terms, Var};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 /// The text of a condition.
 pub fn text(terms: &Terms, condition: &Condition) -> String {
     let mut page =
-        Printer { terms, lines: SortedMap::new(), variables: SortedMap::new(), out: String::new() };
+        Printer { terms, lines: BTreeMap::new(), variables: BTreeMap::new(), out: String::new() };
     for hypothesis in &condition.hypotheses {
         let line = page.line(hypothesis.formula);
         page.write(format_args!("assume {line}"));
@@ -35,8 +35,8 @@ pub fn text(terms: &Terms, condition: &Condition) -> String {
 
 struct Printer<'a> {
     terms: &'a Terms,
-    lines: SortedMap<Term, usize>,
-    variables: SortedMap<Var, usize>,
+    lines: BTreeMap<Term, usize>,
+    variables: BTreeMap<Var, usize>,
     out: String,
 }
 

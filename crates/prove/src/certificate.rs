@@ -31,8 +31,7 @@ use crate::clause::Clauses;
 use crate::condition::Condition;
 use crate::ground::{Fact, Lemma, Why, probe};
 use crate::term::{Fun, Role, Symbol, Term, TermNode, Terms, Var};
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 /// What a certificate is made from.
@@ -108,14 +107,14 @@ pub fn write(proof: &Proof<'_>) -> String {
 }
 
 /// Symbols made on the way are called by their kind and order, those that clauses brought first.
-fn names(terms: &Terms, clauses: Option<&Clauses>) -> SortedMap<Fun, String> {
+fn names(terms: &Terms, clauses: Option<&Clauses>) -> BTreeMap<Fun, String> {
     let derived = |k: usize| {
         clauses.is_none_or(|c| k < c.symbols || c.later.iter().any(|(_, made)| made.contains(&k)))
     };
     let (first, second): (Vec<_>, Vec<_>) =
         terms.symbols().enumerate().partition(|(k, _)| derived(*k));
     let probe = probe(terms);
-    let mut counts: SortedMap<&str, usize> = SortedMap::new();
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     let mut name = |(_, (fun, symbol)): (usize, (Fun, &Symbol))| {
         let stem = match symbol.role {
             Role::Skolem => "sk",
@@ -128,7 +127,7 @@ fn names(terms: &Terms, clauses: Option<&Clauses>) -> SortedMap<Fun, String> {
         *k += 1;
         (fun, format!("{stem}{}", *k - 1))
     };
-    first.into_iter().chain(second).map(&mut name).lean_collect()
+    first.into_iter().chain(second).map(&mut name).collect()
 }
 
 /// The name of the probe in certificates.
@@ -158,7 +157,7 @@ fn escaped(terms: &Terms, name: &str) -> String {
 
 struct Writer<'a> {
     terms: &'a Terms,
-    names: SortedMap<Fun, String>,
+    names: BTreeMap<Fun, String>,
 }
 
 impl Writer<'_> {

@@ -17,8 +17,8 @@ use crate::ground::{Lemma, Why, needed_parts};
 use crate::prove::{Method, Proof, Settings, Verdict};
 use crate::solver::{self, Solver, SolverError};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Wording};
-use heardof_lean::{SortedMap, SortedSet};
 use order::Part;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The most that one proof may take, as far as that can be decided between two questions.
@@ -92,9 +92,9 @@ fn enter(
                 terms,
                 clauses,
                 assumptions,
-                shown: SortedMap::new(),
+                shown: BTreeMap::new(),
                 names: Vec::new(),
-                counts: SortedMap::new(),
+                counts: BTreeMap::new(),
             };
             let mut steps = Vec::new();
             for together in told.chunk_by(|(a, _), (b, _)| a == b) {
@@ -124,9 +124,9 @@ struct Words<'a> {
     clauses: &'a Clauses,
     assumptions: &'a [Hypothesis],
     /// What stands for a term.
-    shown: SortedMap<Term, Term>,
+    shown: BTreeMap<Term, Term>,
     names: Vec<String>,
-    counts: SortedMap<&'static str, usize>,
+    counts: BTreeMap<&'static str, usize>,
 }
 
 impl Words<'_> {
@@ -291,7 +291,7 @@ impl Words<'_> {
         } else {
             format!("if {}: ", guards.join(" and "))
         };
-        let sources: SortedSet<String> =
+        let sources: BTreeSet<String> =
             lemma.context.iter().map(|(clause, _)| self.source(*clause)).collect();
         let sources: Vec<String> = sources.into_iter().collect();
         let by = if sources.is_empty() {

@@ -25,10 +25,9 @@ use crate::limit::Limits;
 use crate::solver::{self, Choice, Solver, SolverError};
 use crate::term::{Term, Terms};
 use crate::ways::Way;
-use heardof_lean::LeanSort;
-use heardof_lean::SortedMap;
 use queue::{Queue, Turn};
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use steps::Steps;
@@ -222,7 +221,7 @@ fn search(
         )
     };
     let early =
-        |problem| if stop_at_refutation { survey(problem, settings) } else { Ok(SortedMap::new()) };
+        |problem| if stop_at_refutation { survey(problem, settings) } else { Ok(BTreeMap::new()) };
     let early = problems.iter().map(early).collect::<Result<Vec<_>, _>>()?;
     // A job takes turns until any one condition has its answer.
     let work = |solvers: &mut _, _| {
@@ -261,8 +260,7 @@ fn search(
     let jobs = 0..problems.iter().map(|problem| problem.conditions.len()).sum();
     let start = || start(settings);
     heardof_parallel::stream(settings.threads, jobs, start, work, |mut answers| {
-        let mut found: Vec<SortedMap<usize, (Turn, Proof)>> =
-            vec![SortedMap::new(); problems.len()];
+        let mut found: Vec<BTreeMap<usize, (Turn, Proof)>> = vec![BTreeMap::new(); problems.len()];
         let in_time = |(turn, proof)| {
             if queue.is_late(turn) {
                 Proof { verdict: abandoned(), way: None, ..proof }
@@ -290,7 +288,7 @@ fn longest_first(problem: &Problem) -> Vec<usize> {
         problem.ways.get(&condition.name).map_or(Duration::ZERO, |way| way.time())
     };
     let mut order: Vec<usize> = (0..problem.conditions.len()).collect();
-    order.lean_sort_by_key(|&k| Reverse(time(&problem.conditions[k])));
+    order.sort_by_key(|&k| Reverse(time(&problem.conditions[k])));
     order
 }
 

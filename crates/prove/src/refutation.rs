@@ -36,9 +36,9 @@ use choices::Chosen;
 use given::Given;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::{Extension, is_hidden};
-use heardof_lean::SortedSet;
 use read::Reader;
 use scale::Scale;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// What a refutation shows.
@@ -121,7 +121,7 @@ fn is_reserved(name: &str) -> bool {
 /// What is no function of a process, and no part of a field.
 /// [`Explanation::constants`] and [`Explanation::tabulated`].
 fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> (Vec<(String, String)>, Vec<String>) {
-    let of_fields: SortedSet<String> = algorithm
+    let of_fields: BTreeSet<String> = algorithm
         .fields
         .iter()
         .flat_map(|field| Reader::symbols(field.name, &field.sort))
@@ -130,7 +130,7 @@ fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> (Vec<(String, String)
     let mut out = vec![("n".to_string(), reader.model.n.to_string())];
     let mut tabulated = vec![];
     let given = Given::all(reader, algorithm);
-    let mut of_given: SortedSet<String> = given.iter().flat_map(Given::symbols).collect();
+    let mut of_given: BTreeSet<String> = given.iter().flat_map(Given::symbols).collect();
     let extension = Extension::of(algorithm);
     of_given.extend(chosen(reader, algorithm, extension.as_ref()).flat_map(|step| step.symbols()));
     out.extend(given.iter().flat_map(|given| given.constants(reader)));
@@ -189,7 +189,7 @@ fn chosen<'a>(
 fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
     let mut rows = vec![vec!["process".to_string()]];
     rows.extend((0..reader.model.n).map(|p| vec![format!("p{p}")]));
-    let mut shown: SortedSet<String> = SortedSet::new();
+    let mut shown: BTreeSet<String> = BTreeSet::new();
     for field in &algorithm.fields {
         let symbols = Reader::symbols(field.name, &field.sort);
         let primes: Vec<String> = (0..MOST_COPIES).map(|copy| "_".repeat(copy)).collect();
@@ -283,7 +283,7 @@ impl Uses {
             invariants.iter().flat_map(|&invariant| goals(&mut terms, invariant)).collect();
         let fields = |formulas: &[Term]| -> Vec<String> {
             let symbols = terms.occurring(formulas).into_iter().map(|fun| terms.symbol(fun));
-            let names: SortedSet<String> =
+            let names: BTreeSet<String> =
                 symbols.map(|symbol| symbol.name.trim_end_matches('_').to_string()).collect();
             let found = algorithm.fields.iter().filter(|f| {
                 Reader::symbols(f.name, &f.sort).iter().any(|name| names.contains(name))

@@ -18,14 +18,14 @@ use crate::lower::indices::INDEX_LAW;
 use crate::lower::sums::is_about_sums;
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 impl Slice {
     /// The hypotheses and, last, `refuted`, the negated goal.
     pub fn of(self, terms: &Terms, condition: &Condition, refuted: &Hypothesis) -> Vec<Hypothesis> {
         let hypotheses = &condition.hypotheses;
         let others = hypotheses.iter().filter(|h| !is_invariant(h)).map(|h| h.formula);
-        let spoken: SortedSet<Fun> =
+        let spoken: BTreeSet<Fun> =
             others.chain([refuted.formula]).flat_map(|f| given(terms, f)).collect();
         let fits = |h: &&Hypothesis| {
             let own = is_own(condition, h);
@@ -75,7 +75,7 @@ pub(crate) fn keeps_a_claim(terms: &Terms, condition: &Condition) -> bool {
 }
 
 /// The functions that do not change from round to round: inputs, heard-of sets.
-fn given(terms: &Terms, formula: Term) -> SortedSet<Fun> {
+fn given(terms: &Terms, formula: Term) -> BTreeSet<Fun> {
     let wanted = |fun: &Fun| {
         terms.symbol(*fun).role == Role::Given && !terms.symbol(*fun).arguments.is_empty()
     };

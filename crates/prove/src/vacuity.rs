@@ -15,8 +15,7 @@ use crate::prove::{self, Settings, Verdict};
 use crate::solver::{self, Solver, SolverError};
 use crate::term::Term;
 use crate::ways::Ways;
-use heardof_lean::LeanSort;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Up to how many processes a model is looked for.
@@ -69,7 +68,7 @@ pub fn consistency(
     settings: &Settings,
     progress: &dyn Fn(usize, usize),
 ) -> Result<Vec<Consistency>, SolverError> {
-    let parts = |condition: &Condition| -> Vec<SortedSet<Term>> {
+    let parts = |condition: &Condition| -> Vec<BTreeSet<Term>> {
         let own = if condition.steps.is_empty() {
             std::slice::from_ref(condition)
         } else {
@@ -77,17 +76,17 @@ pub fn consistency(
         };
         own.iter().map(|c| c.hypotheses.iter().map(|h| h.formula).collect()).collect()
     };
-    let mut sets: Vec<SortedSet<Term>> = problem.conditions.iter().flat_map(parts).collect();
-    sets.lean_sort_by(|a, b| b.len().cmp(&a.len()).then_with(|| a.cmp(b)));
+    let mut sets: Vec<BTreeSet<Term>> = problem.conditions.iter().flat_map(parts).collect();
+    sets.sort_by(|a, b| b.len().cmp(&a.len()).then_with(|| a.cmp(b)));
     sets.dedup();
-    let mut known: Vec<(SortedSet<Term>, Consistency)> = vec![];
+    let mut known: Vec<(BTreeSet<Term>, Consistency)> = vec![];
     let mut model_limit = LIMIT.min(settings.timeout);
     let mut solver = Solver::start(&settings.solver, &options(settings, model_limit))?;
     let total = sets.len();
     let mut searched = Searched::new(problem);
     for set in sets {
         progress(known.len() + 1, total);
-        let part_of = |(larger, answer): &&(SortedSet<Term>, Consistency)| {
+        let part_of = |(larger, answer): &&(BTreeSet<Term>, Consistency)| {
             matches!(answer, Consistency::Satisfied(_)) && set.is_subset(larger)
         };
         let answer = match known.iter().find(part_of) {
@@ -106,7 +105,7 @@ pub fn consistency(
         }
         known.push((set, answer));
     }
-    let of = |set: SortedSet<Term>| {
+    let of = |set: BTreeSet<Term>| {
         known.iter().find(|(other, _)| *other == set).map(|(_, answer)| answer.clone())
     };
     let worst = |condition: &Condition| {
@@ -118,7 +117,7 @@ pub fn consistency(
 /// The sets in which no contradiction was found. Many sets differ only in definitions, which are
 /// true, so the search in the largest of them stands for the others.
 struct Searched {
-    definitions: SortedSet<Term>,
+    definitions: BTreeSet<Term>,
     without_definitions: Vec<Vec<Term>>,
 }
 
@@ -133,15 +132,15 @@ impl Searched {
         }
     }
 
-    fn add(&mut self, set: &SortedSet<Term>) {
+    fn add(&mut self, set: &BTreeSet<Term>) {
         self.without_definitions.push(self.claims(set));
     }
 
-    fn has_alike(&self, set: &SortedSet<Term>) -> bool {
+    fn has_alike(&self, set: &BTreeSet<Term>) -> bool {
         self.without_definitions.contains(&self.claims(set))
     }
 
-    fn claims(&self, set: &SortedSet<Term>) -> Vec<Term> {
+    fn claims(&self, set: &BTreeSet<Term>) -> Vec<Term> {
         set.iter().copied().filter(|formula| !self.definitions.contains(formula)).collect()
     }
 }
@@ -153,7 +152,7 @@ fn options(settings: &Settings, limit: Duration) -> solver::Options {
 /// The number of processes in a model of the set, or why none was found.
 fn model(
     problem: &Problem,
-    set: &SortedSet<Term>,
+    set: &BTreeSet<Term>,
     settings: &Settings,
     model_limit: Duration,
     solver: &mut Solver,
@@ -181,7 +180,7 @@ fn model(
 /// Tries to prove `false` from a set for which the search for a model has ended with `failures`.
 fn contradiction(
     problem: &Problem,
-    set: &SortedSet<Term>,
+    set: &BTreeSet<Term>,
     settings: &Settings,
     failures: Vec<String>,
 ) -> Result<Consistency, SolverError> {

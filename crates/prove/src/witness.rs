@@ -35,7 +35,6 @@ use heardof_core::coverage::{Claim, Element, Gap};
 use heardof_core::ir::{SpecKind, schedule};
 use heardof_core::typed::Effects;
 use heardof_core::{Datum, Interpreted, Machine};
-use heardof_lean::LeanSort;
 use model::{Fuel, Model, STATE, TIME};
 use starts::Start;
 use std::fmt;
@@ -353,7 +352,7 @@ fn beyond_network(model: &Model<'_>) -> Vec<String> {
 /// A run through the good phases.
 fn good_run(model: &Model<'_>, effort: usize) -> Result<Witness, Missing> {
     let mut sizes = starts::sizes(model, effort);
-    sizes.lean_sort_by_key(|n| (*n == 1, *n != SMALL_SIZE));
+    sizes.sort_by_key(|n| (*n == 1, *n != SMALL_SIZE));
 
     let mut missing = Missing::GoodPhases;
     let mut searched = 0;

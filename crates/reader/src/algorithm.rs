@@ -9,8 +9,8 @@ use crate::view::{Definition, usual};
 use crate::world::{Id, World};
 use crate::{Read, components, impls, members, typing};
 use heardof_core::Sort;
-use heardof_lean::SortedSet;
 use heardof_syntax::items::component::Form;
+use std::collections::BTreeSet;
 use syn::{ImplItem, ItemImpl, Path, Type};
 
 const FORMS: &str = "write rounds in a tuple, a `Component` in `RoundsOf<..>` and `Copies` in \
@@ -134,7 +134,7 @@ impl Processes {
 
 /// Reports two algorithms of one name.
 fn twice(world: &World<'_>, processes: &[Id]) {
-    let mut names = SortedSet::new();
+    let mut names = BTreeSet::new();
     for process in processes {
         let entry = world.entry(*process);
         let Content::Process(item) = &entry.content else { continue };

@@ -10,12 +10,12 @@ use crate::paths::last_name;
 use crate::types::{Scope, arguments};
 use crate::world::{Found, MAX_NESTING, MAX_PARTS, Space, World};
 use crate::{durations, imported};
-use heardof_lean::SortedMap;
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::types::{
     ANY, CLOSURE_PARAMETER, COLLECTIONS, CONTAINERS, INTEGERS, OTHER_NUMBERS, UNKNOWN, UNRESOLVED,
     needs_exact_types, tuple_of, unsupported_number,
 };
+use std::collections::BTreeMap;
 use syn::ext::IdentExt;
 use syn::{Path, Type};
 
@@ -53,7 +53,7 @@ pub fn resolved(world: &World<'_>, module: usize, function: &Lowered) -> String 
             && let Ok(text) = (Expansion { is_exact, spells_all, ..Expansion::new(world) }).of(
                 &ty,
                 module,
-                &SortedMap::new(),
+                &BTreeMap::new(),
             )
         {
             pieces[k] = text;
@@ -75,7 +75,7 @@ pub fn check(world: &World<'_>, module: usize, path: &Path) {
             None,
         );
     }
-    let (message, help) = match Expansion::new(world).path(path, module, &SortedMap::new()) {
+    let (message, help) = match Expansion::new(world).path(path, module, &BTreeMap::new()) {
         Ok(_) => return,
         Err(Fault::Number(name)) => unsupported_number(&name),
         Err(Fault::Mutable) => (
@@ -114,7 +114,7 @@ impl<'w, 'l> Expansion<'w, 'l> {
         &mut self,
         ty: &Type,
         module: usize,
-        parameters: &SortedMap<String, String>,
+        parameters: &BTreeMap<String, String>,
     ) -> Result<String, Fault> {
         match ty {
             Type::Reference(ty) if ty.mutability.is_some() => Err(Fault::Mutable),
@@ -136,7 +136,7 @@ impl<'w, 'l> Expansion<'w, 'l> {
         &mut self,
         types: impl Iterator<Item = &'t Type>,
         module: usize,
-        parameters: &SortedMap<String, String>,
+        parameters: &BTreeMap<String, String>,
     ) -> Result<Option<Vec<String>>, Fault> {
         let texts =
             types.map(|ty| self.of(ty, module, parameters)).collect::<Result<Vec<_>, _>>()?;
@@ -147,7 +147,7 @@ impl<'w, 'l> Expansion<'w, 'l> {
         &mut self,
         path: &Path,
         module: usize,
-        parameters: &SortedMap<String, String>,
+        parameters: &BTreeMap<String, String>,
     ) -> Result<String, Fault> {
         if let Some(text) =
             path.get_ident().and_then(|name| parameters.get(&name.unraw().to_string()))
@@ -159,7 +159,7 @@ impl<'w, 'l> Expansion<'w, 'l> {
             && let Content::Alias(alias) = &self.world.entry(id).content
         {
             let mut given = arguments(path).into_iter();
-            let mut inner = SortedMap::new();
+            let mut inner = BTreeMap::new();
             for parameter in alias.generics.type_params() {
                 let text = given
                     .next()

@@ -1,12 +1,12 @@
 //! Attributes and derives: which are ours, which belong to rustc, and which are misspelt.
 
 use crate::paths::last_name;
-use heardof_lean::SortedSet;
 use heardof_syntax::Errors;
 use heardof_syntax::lower::builtins::nearest;
 use heardof_syntax::parse::attrs::{is, is_conditional, is_inert, is_mark};
 use proc_macro2::TokenStream;
 use quote::ToTokens;
+use std::collections::BTreeSet;
 use syn::punctuated::Punctuated;
 use syn::{Attribute, Data, DeriveInput, ImplItem, Item, Macro, Meta, Path, Token, TraitItem};
 
@@ -267,7 +267,7 @@ pub fn derives_default(input: &DeriveInput) -> bool {
 /// and those that `Data` writes too, are errors.
 pub fn derived(
     input: &DeriveInput,
-    imported: &SortedSet<String>,
+    imported: &BTreeSet<String>,
     errors: &mut Errors,
 ) -> Option<(Ours, Path)> {
     let mut paths: Vec<Path> = vec![];

@@ -10,8 +10,8 @@ use crate::types::{arguments, named, parts};
 use crate::view::Definition;
 use crate::world::{Id, World};
 use heardof_core::Sort;
-use heardof_lean::SortedMap;
 use heardof_syntax::items::component::{DirectCall, Form, direct_calls};
+use std::collections::BTreeMap;
 use syn::ext::IdentExt;
 use syn::{ImplItem, Path, Signature};
 
@@ -148,7 +148,7 @@ fn stored(outer: &Definition<'_, '_>, state: Id) -> Option<Instance> {
     let Content::Process(own) = &entry.content else { return None };
     let view = outer.view(outer.process.0, &own.item.generics, &own.item.self_ty, true)?;
 
-    let mut inside = SortedMap::new();
+    let mut inside = BTreeMap::new();
     parts(&view.state).into_iter().for_each(|field| named(field, &mut inside));
     let args = world.arguments_of(state, inside.get(name_of(world, state).as_str())?)?;
 

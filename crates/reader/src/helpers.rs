@@ -13,9 +13,9 @@ use crate::types::Scope;
 use crate::world::{Found, Id, Space, World};
 use crate::{durations, imported};
 use heardof_core::Sort;
-use heardof_lean::SortedSet;
 use heardof_syntax::items::is_sequential;
 use heardof_syntax::lower::{builtins, visible_path};
+use std::collections::BTreeSet;
 use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Path};
 
@@ -66,7 +66,7 @@ pub fn callees(world: &World<'_>, id: Id) -> Vec<Id> {
             _ => None,
         }
     });
-    let methods: SortedSet<String> =
+    let methods: BTreeSet<String> =
         entry.mentions.methods.iter().map(|(name, _)| name.unraw().to_string()).collect();
     let by_name =
         members_called(world, &|name| methods.contains(name) || name == "default").into_iter();
@@ -256,7 +256,7 @@ pub fn check_block(world: &World<'_>, id: Id, item: &ItemImpl) {
     if let Some((path, _)) = item.trait_.as_ref().filter(|_| !is_object) {
         imported::is_standard(world, module, path, "default::Default", Space::Type);
     }
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let is_here = |name: &str| item.items.iter().any(|member| is_called(member, name));
     let namesakes = members_called(world, &is_here).into_iter();
     for (member, _, name) in

@@ -16,32 +16,32 @@ use crate::paths::last_name;
 use crate::types::arguments;
 use crate::world::{Found, Id, Space, World};
 use heardof_core::declarations::Declarations;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_syntax::items::{Methods, Spec};
 use heardof_syntax::lower::builtins;
+use std::collections::{BTreeMap, BTreeSet};
 use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Path, Signature, TraitItem, Type};
 
 /// The methods and associated functions that the texts call, by name and number of arguments.
 #[derive(Default)]
 struct Called {
-    methods: SortedSet<(String, usize)>,
+    methods: BTreeSet<(String, usize)>,
     /// Without those that only problems call: there `Self` is generic, so no inherent method
     /// applies.
-    on_concrete_types: SortedSet<(String, usize)>,
+    on_concrete_types: BTreeSet<(String, usize)>,
     /// `Self::name(..)` in the methods of a problem.
-    associated: SortedSet<String>,
+    associated: BTreeSet<String>,
     /// The members of built-in types that are named by a path, with any number of arguments.
-    by_path: SortedSet<String>,
+    by_path: BTreeSet<String>,
     /// The types in `T::default()`.
-    defaulted: SortedSet<Id>,
+    defaulted: BTreeSet<Id>,
     /// Whether a call of `default` may be one on any type.
     has_indirect_default: bool,
     /// The names of the members of `#[pure] impl` blocks.
-    members: SortedSet<String>,
+    members: BTreeSet<String>,
     /// The names of the functions of problems and specifications, which the text knows without
     /// their type.
-    of_states: SortedSet<String>,
+    of_states: BTreeSet<String>,
 }
 
 /// The types that a method is implemented for.
@@ -112,7 +112,7 @@ pub fn check(world: &World<'_>) {
     let modules: Vec<_> =
         (0..world.len()).filter(|m| world.is_users(*m)).map(|m| (m, world.module(m))).collect();
     provided::check(world);
-    let mut implemented: SortedMap<String, Receiver> = SortedMap::new();
+    let mut implemented: BTreeMap<String, Receiver> = BTreeMap::new();
     for (module, item) in
         modules.iter().flat_map(|(k, m)| m.items.plain.impls.iter().map(move |item| (*k, item)))
     {
@@ -173,7 +173,7 @@ fn macro_calls(world: &World<'_>) {
     let imports = modules.iter().flat_map(|(_, m)| &m.items.imports);
     let renamed = imports
         .filter_map(|import| import.name.as_ref().filter(|name| import.path.last() != Some(name)));
-    let names: SortedSet<String> = macros()
+    let names: BTreeSet<String> = macros()
         .map(|(name, _)| name)
         .chain(renamed)
         .map(|name| name.unraw().to_string())
@@ -390,7 +390,7 @@ fn is_method_of_ord(sig: &Signature) -> bool {
         .any(|(name, arity)| sig.ident.unraw() == name && sig.inputs.len() == *arity)
 }
 
-fn is_among(sig: &Signature, methods: &SortedSet<(String, usize)>) -> bool {
+fn is_among(sig: &Signature, methods: &BTreeSet<(String, usize)>) -> bool {
     sig.receiver().is_some()
         && methods.contains(&(sig.ident.unraw().to_string(), sig.inputs.len() - 1))
 }

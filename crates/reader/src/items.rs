@@ -9,7 +9,6 @@ pub use unmarked::is_called;
 use crate::plain::Plain;
 use crate::{attributes, cfg};
 use doubts::Doubts;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_syntax::items::{
     self, Helper, Marked, Members, Methods, Problem, Process, Pure, Round, Shape, Spec, State,
 };
@@ -20,6 +19,7 @@ use heardof_syntax::valid::no_arguments;
 use heardof_syntax::visit::Visit;
 use heardof_syntax::{Errors, aliases};
 use proc_macro2::{Ident, TokenStream};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::rc::Rc;
 use syn::ext::IdentExt;
@@ -182,13 +182,13 @@ pub struct Items {
     /// What the ordinary Rust in it contains.
     pub plain: Plain,
     /// What declares each name.
-    pub names: SortedMap<String, Vec<Declared>>,
+    pub names: BTreeMap<String, Vec<Declared>>,
     /// The numbers of the glob imports.
     pub globs: Vec<usize>,
     /// The errors that count only if an algorithm uses their item.
     pub doubts: Doubts,
     /// What it imports under its own name, such as the derive of another crate.
-    imported: SortedSet<String>,
+    imported: BTreeSet<String>,
     /// The aliases, which are expanded in every item that is translated.
     aliases: Vec<ItemType>,
     /// The enums, whose variants a function may import by a glob.
@@ -584,7 +584,7 @@ const UNKNOWN_ITEM: &str = "the tools cannot read this kind of item";
 
 /// Reports the names that appear twice.
 fn unique<'a>(names: impl Iterator<Item = &'a Ident>, errors: &mut Errors) {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     for name in names.filter(|name| !seen.insert(name.unraw().to_string())) {
         errors.add(name, format!("`{name}` appears twice"), "give one of the two another name");
     }
@@ -603,7 +603,7 @@ fn path_of(attr: &Attribute) -> Option<PathBuf> {
 }
 
 /// The names that these items import without renaming them.
-fn imported_as_themselves(items: &[Item]) -> SortedSet<String> {
+fn imported_as_themselves(items: &[Item]) -> BTreeSet<String> {
     let start =
         Import { path: vec![], is_absolute: false, name: None, visibility: Visibility::Inherited };
     let mut all = vec![];

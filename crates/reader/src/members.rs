@@ -11,7 +11,6 @@ use crate::world::{Found, Id, Space, WORDS, World};
 use crate::{helpers, imported, spelling};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
-use heardof_lean::SortedSet;
 use heardof_syntax::items::component::Form;
 use heardof_syntax::items::{
     Process, Round, Spec, bounds, is_sequential, provided_method, supertraits,
@@ -19,6 +18,7 @@ use heardof_syntax::items::{
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::builtins::nearest;
 use heardof_syntax::lower::types::COLLECTIONS;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use syn::ext::IdentExt;
 use syn::{Generics, Ident, ImplItem, ItemImpl, ItemTrait, Path, TraitItem, TypeParamBound};
@@ -335,7 +335,7 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, members: &Members)
 }
 
 fn repeated<'a>(world: &World<'_>, module: usize, names: impl IntoIterator<Item = &'a Ident>) {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     for ident in names {
         if !seen.insert(ident.unraw().to_string()) {
             world.report(
@@ -475,7 +475,7 @@ pub fn problems(world: &World<'_>, spec: Id, state: Id) -> Option<Vec<(Id, Id)>>
 
 /// The problems among the supertraits of a trait, at any depth.
 fn inherited(world: &World<'_>, problem: Id) -> Vec<Id> {
-    let (mut pending, mut seen) = (vec![problem], SortedSet::new());
+    let (mut pending, mut seen) = (vec![problem], BTreeSet::new());
     while let Some(id) = pending.pop() {
         let (entry, here) = (world.entry(id), world.module(id.0));
         let declared = match &entry.content {

@@ -14,9 +14,9 @@ use crate::world::{Found, Id, Space, World};
 use crate::{ascriptions, globs, imported};
 use heardof_core::Sort;
 use heardof_core::ir::Algorithm;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_syntax::lower::types::{CONTAINERS, INTEGERS};
 use heardof_syntax::mentions::{Constructor, Mentions};
+use std::collections::{BTreeMap, BTreeSet};
 use syn::ext::IdentExt;
 use syn::{FnArg, Path, Signature};
 
@@ -204,7 +204,7 @@ fn private_fields(world: &World<'_>, module: usize, mentions: &Mentions) {
             .collect(),
         _ => vec![],
     };
-    let mut is_visible: SortedMap<String, bool> = SortedMap::new();
+    let mut is_visible: BTreeMap<String, bool> = BTreeMap::new();
     if !mentions.fields.is_empty() {
         everything(world)
             .flat_map(fields_of)
@@ -382,7 +382,7 @@ fn confusion_with_std(
     module: usize,
     path: &Path,
     meaning: &Constructor,
-    known: &SortedMap<&str, &Sort>,
+    known: &BTreeMap<&str, &Sort>,
 ) {
     let (name, is_standard) = match declaration(world, module, path, meaning) {
         _ if is_of_standard_result(world, module, path) => ("Result".to_string(), true),
@@ -460,7 +460,7 @@ fn constructed_types(constructors: &[(Path, Constructor)]) -> impl Iterator<Item
 
 /// The user's structs and enums that the functions of an item build or match, unless their type
 /// arguments are left to inference.
-pub fn constructed(world: &World<'_>, id: Id) -> SortedSet<Sort> {
+pub fn constructed(world: &World<'_>, id: Id) -> BTreeSet<Sort> {
     let (entry, scope) = (world.entry(id), Scope { module: id.0, ..Scope::default() });
     let constructors = globs::constructors(world, id.0, &entry.mentions);
     let paths = constructed_types(&constructors).chain(entry.mentions.defaulted.iter().cloned());
@@ -482,7 +482,7 @@ pub fn constructed(world: &World<'_>, id: Id) -> SortedSet<Sort> {
 /// these names.
 pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
     let world = definition.world;
-    let mut known = SortedMap::new();
+    let mut known = BTreeMap::new();
     algorithm.declared_sorts().into_iter().for_each(|sort| named(sort, &mut known));
     let is_other = |name: &str, id: Id| {
         known.get(name).is_some_and(|sort| world.arguments_of(id, sort).is_none())
@@ -537,7 +537,7 @@ pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
                 }
                 continue;
             };
-            let mut written = SortedMap::new();
+            let mut written = BTreeMap::new();
             named(&sort, &mut written);
             let spelled = last_name(&path);
             if mentions.closure_types.contains(&path)

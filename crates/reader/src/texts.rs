@@ -18,12 +18,12 @@ use heardof_core::describe::{
 };
 use heardof_core::ir::sorts::{MissingMember, SortError};
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_syntax::items::component::Form;
 use heardof_syntax::items::{Marked, Spec, StateField, TypeParameter};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::parse::marks::{Mark, MarkKind};
 use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprLit, ImplItem, ItemImpl, Lit, Path};
@@ -209,8 +209,8 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
 }
 
 /// The structs and enums of the state, the parameters, the input, the requests and the messages.
-fn stored_types(texts: &Texts) -> SortedMap<&str, &Sort> {
-    let mut known = SortedMap::new();
+fn stored_types(texts: &Texts) -> BTreeMap<&str, &Sort> {
+    let mut known = BTreeMap::new();
     let sorts = [&texts.state, &texts.parameters, &texts.input, &texts.request];
     sorts
         .into_iter()
@@ -268,7 +268,7 @@ fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
         world: &World<'_>,
         module: usize,
         functions: &[Lowered],
-        seen: &mut SortedSet<Id>,
+        seen: &mut BTreeSet<Id>,
         helpers: &mut Vec<Cow<'static, str>>,
     ) {
         for path in functions.iter().flat_map(|f| &f.helpers) {
@@ -282,7 +282,7 @@ fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
         }
     }
     let mut helpers = vec![];
-    follow(world, module, functions, &mut SortedSet::new(), &mut helpers);
+    follow(world, module, functions, &mut BTreeSet::new(), &mut helpers);
     Passage {
         text: functions
             .iter()

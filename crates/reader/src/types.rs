@@ -14,7 +14,6 @@ use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::ir::sorts::Ty;
 use heardof_core::ir::sorts::typing::{Bounds, unordered};
-use heardof_lean::SortedMap;
 use heardof_syntax::items::{Field, Variant};
 use heardof_syntax::lower::builtins::nearest;
 use std::collections::BTreeMap;
@@ -73,7 +72,7 @@ pub fn parts(sort: &Sort) -> Vec<&Sort> {
 }
 
 /// Collects the structs and enums in a sort.
-pub fn named<'a>(sort: &'a Sort, found: &mut SortedMap<&'a str, &'a Sort>) {
+pub fn named<'a>(sort: &'a Sort, found: &mut BTreeMap<&'a str, &'a Sort>) {
     if let Sort::Struct(name, _) | Sort::Enum(name, _) = sort
         && !sort.is_of_std()
     {
@@ -96,11 +95,11 @@ pub struct Scope {
     /// The module.
     pub module: usize,
     /// The type parameters.
-    pub generics: SortedMap<String, Sort>,
+    pub generics: BTreeMap<String, Sort>,
     /// What is promised of those that stand for themselves, under their names as sorts.
     pub bounds: BTreeMap<String, Bounds>,
     /// `Self::Name`
-    pub own: SortedMap<String, Sort>,
+    pub own: BTreeMap<String, Sort>,
     /// `Self`
     pub this: Option<Sort>,
     /// What `Context<Q, C>` must say.
@@ -357,7 +356,7 @@ impl World<'_> {
     }
 
     /// Whether a struct or an enum has one of these sorts.
-    pub fn is_among(&self, id: Id, sorts: &SortedMap<&str, &Sort>) -> bool {
+    pub fn is_among(&self, id: Id, sorts: &BTreeMap<&str, &Sort>) -> bool {
         sorts
             .get(name_of(self, id).as_str())
             .is_some_and(|sort| self.arguments_of(id, sort).is_some())

@@ -19,7 +19,6 @@ use heardof_core::ir::sorts::typing::{self, Signature as Scheme, Written};
 use heardof_core::ir::sorts::{MissingMember, SortError, Ty};
 use heardof_core::ir::text::parse_functions;
 use heardof_core::ir::{Function, Pos, Speaks};
-use heardof_lean::SortedMap;
 use heardof_syntax::items::component::{DirectCall, Form};
 use heardof_syntax::items::{Helper, bounds, is_sequential};
 use heardof_syntax::lower::Lowered;
@@ -323,9 +322,9 @@ fn results(world: &World<'_>, id: Id) -> Vec<Sort> {
 
 /// The methods of the algorithm's problems and the unmarked functions of its specification. Type
 /// parameters of an `impl` are open: a call sees them under the names of its own.
-fn methods(definition: &Definition<'_, '_>) -> SortedMap<String, Scheme> {
+fn methods(definition: &Definition<'_, '_>) -> BTreeMap<String, Scheme> {
     let world = definition.world;
-    let mut out = SortedMap::new();
+    let mut out = BTreeMap::new();
     let mut add = |module: usize, item: &ItemImpl, wanted: &dyn Fn(&Signature) -> bool| {
         let Some(view) = definition.inside(module, item, &item.self_ty, false) else { return };
         let generics: Vec<String> = view.scope.generics.keys().cloned().collect();
@@ -379,7 +378,7 @@ fn scope_of(world: &World<'_>, id: Id, sig: &Signature) -> Scope {
 
 /// The heads of the helpers that a function of the item `id` calls, and of the methods that it may
 /// call. `None` if one is not there, which is reported elsewhere.
-fn helpers(world: &World<'_>, id: Id, text: &Lowered) -> Option<SortedMap<String, Scheme>> {
+fn helpers(world: &World<'_>, id: Id, text: &Lowered) -> Option<BTreeMap<String, Scheme>> {
     let one = |callee: Id| {
         let entry = world.entry(callee);
         let sig = names::signature(&entry)?;

@@ -16,14 +16,14 @@ use crate::typing::{self, Body};
 use crate::view::Definition;
 use crate::world::{Found, Id, Space, World};
 use heardof_core::ir::sorts::MissingMember;
-use heardof_lean::SortedSet;
 use heardof_syntax::items::Members;
+use std::collections::BTreeSet;
 use syn::{ItemImpl, Path};
 
 /// Translates the unmarked items that the file of the module `root` uses.
 pub fn resolve(world: &World<'_>, root: usize) {
     world.quietly(|| {
-        let mut resolver = Resolver { world, followed: SortedSet::new() };
+        let mut resolver = Resolver { world, followed: BTreeSet::new() };
         world.in_file(root).into_iter().for_each(|module| world.check_imports(module));
         let mut translated = resolver.follow_paths();
 
@@ -43,7 +43,7 @@ pub fn resolve(world: &World<'_>, root: usize) {
 struct Resolver<'w, 'l> {
     world: &'w World<'l>,
     /// The translated items whose paths have been followed.
-    followed: SortedSet<Id>,
+    followed: BTreeSet<Id>,
 }
 
 impl Resolver<'_, '_> {

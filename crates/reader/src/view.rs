@@ -13,8 +13,8 @@ use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::sorts::typing::Bounds;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_syntax::items::{Process, bounds};
+use std::collections::{BTreeMap, BTreeSet};
 use syn::ext::IdentExt;
 use syn::{Generics, ImplItem, ItemImpl, Type, TypeParamBound};
 
@@ -63,7 +63,7 @@ impl Definition<'_, '_> {
             .chain(self.rounds.iter().copied())
             .chain(of_problems)
             .collect();
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let mut next = 0;
         while let Some(&id) = parts.get(next) {
             parts.extend(
@@ -76,7 +76,7 @@ impl Definition<'_, '_> {
 
     /// The same without the helpers that `algorithm` does not have.
     pub fn parts_of(&self, algorithm: &Algorithm) -> Vec<Id> {
-        let mut known = SortedMap::new();
+        let mut known = BTreeMap::new();
         algorithm.declared_sorts().into_iter().for_each(|sort| named(sort, &mut known));
         let is_used = |id: &Id| {
             let entry = self.world.entry(*id);

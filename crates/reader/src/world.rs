@@ -8,12 +8,12 @@ use crate::file::File;
 use crate::items::{Content, Entry, Import, Items};
 use crate::{Diagnostic, Load, Read, Reading};
 use heardof_core::Sort;
-use heardof_lean::SortedMap;
 use heardof_syntax::Errors;
 use modules::Origin;
 use proc_macro2::{Ident, Span, TokenTree};
 use quote::ToTokens;
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -92,7 +92,7 @@ pub struct Module {
     /// module of it.
     pub is_folder: bool,
     /// Its modules, as far as they are read; `None` is one that cannot be.
-    pub children: RefCell<SortedMap<String, Option<usize>>>,
+    pub children: RefCell<BTreeMap<String, Option<usize>>>,
 }
 
 impl Module {
@@ -155,7 +155,7 @@ pub enum Found {
 }
 
 /// The sorts of a struct or an enum, each with its type arguments.
-type Instances = SortedMap<Sort, Vec<Sort>>;
+type Instances = BTreeMap<Sort, Vec<Sort>>;
 
 /// Everything that was read.
 pub struct World<'l> {
@@ -163,7 +163,7 @@ pub struct World<'l> {
     files: RefCell<Vec<File>>,
     modules: RefCell<Vec<Rc<Module>>>,
     /// The modules of directories, and of the files that were read without a `mod` item.
-    known: RefCell<SortedMap<PathBuf, usize>>,
+    known: RefCell<BTreeMap<PathBuf, usize>>,
     errors: RefCell<Vec<Diagnostic>>,
     /// The errors of work that is done only once, such as parsing a file or translating an item.
     /// [`World::quietly`] keeps these, because nothing would report them again.
@@ -173,7 +173,7 @@ pub struct World<'l> {
     /// The imports resolved so far.
     resolved: RefCell<resolve::Cache>,
     /// The sorts that each struct and enum has been used with.
-    pub(crate) instances: RefCell<SortedMap<Id, Instances>>,
+    pub(crate) instances: RefCell<BTreeMap<Id, Instances>>,
     /// The types that are being read: one that contains itself ends here.
     pub(crate) inside: RefCell<Vec<(usize, usize)>>,
     /// How many structs, enums and aliases have been entered for the outermost of them.

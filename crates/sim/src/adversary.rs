@@ -10,10 +10,10 @@ use crate::oracle::{Forged, Recording};
 use heardof_core::process::{Faults, Process};
 use heardof_core::value::digest_bytes;
 use heardof_core::{Pid, Set};
-use heardof_lean::SortedMap;
 use heardof_node::faulty::{Behaviour, Forger, Lie, Route};
 use heardof_node::limits::MAX_FRAME;
 use heardof_node::wire::{self, Section, SectionKind};
+use std::collections::BTreeMap;
 use std::fmt;
 
 /// Who lies in a run, and how.
@@ -83,7 +83,7 @@ pub(crate) struct Adversary<'a> {
     /// The probability that the network alters a message that it may alter, in thousandths.
     share: u32,
     altered: u64,
-    sent: SortedMap<Route, Vec<Vec<u8>>>,
+    sent: BTreeMap<Route, Vec<Vec<u8>>>,
 }
 
 impl<'a> Adversary<'a> {
@@ -102,7 +102,7 @@ impl<'a> Adversary<'a> {
                 forger: Forger::new::<P>(n, seed),
                 share,
                 altered: 0,
-                sent: SortedMap::new(),
+                sent: BTreeMap::new(),
             }
         })
     }

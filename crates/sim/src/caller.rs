@@ -7,10 +7,10 @@ use crate::history::ClientHistory;
 use crate::plan::Plan;
 use heardof_core::history::Object;
 use heardof_core::{Datum, Pid, Process, Value};
-use heardof_lean::SortedMap;
 use heardof_node::Node;
 use heardof_node::operations::{CallEvent, CallId};
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The most calls that wait at a process that does not lag.
@@ -48,7 +48,7 @@ pub struct Caller<'a, R> {
     /// The round that has read the last call.
     read_in: Option<u64>,
     /// The number in the history of each call that waits.
-    open: SortedMap<CallId, usize>,
+    open: BTreeMap<CallId, usize>,
 }
 
 impl<'a, R: Value> Caller<'a, R> {
@@ -67,7 +67,7 @@ impl<'a, R: Value> Caller<'a, R> {
             max_open,
             spreads: Chance::of(plan.seed, 9105).below(3) > 0,
             read_in: None,
-            open: SortedMap::new(),
+            open: BTreeMap::new(),
         }
     }
 

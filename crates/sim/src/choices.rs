@@ -20,11 +20,11 @@ use heardof_core::process::{Faults, Process, State};
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::typed::Typed;
 use heardof_core::{Bounds, Datum, Map, Pid, Set, Sort, System, Value, ir};
-use heardof_lean::SortedMap;
 use heardof_node::faulty::Lie;
 use heardof_node::operations::served_object;
 use heardof_node::{LongLived, Node};
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// What instances may be started with: for each number of processes the inputs and the parameters.
@@ -41,7 +41,7 @@ pub struct Choices<P: Specified> {
     pub(crate) long_lived: Option<LongLived>,
     rounds: usize,
     /// By number of processes: what requests are drawn from. Empty if the algorithm reads none.
-    pub(crate) requests: SortedMap<usize, Vec<P::Request>>,
+    pub(crate) requests: BTreeMap<usize, Vec<P::Request>>,
     /// The lies that runs may have.
     lies: Vec<Lie>,
     pub(crate) progress: Option<ProgressTest>,
@@ -153,7 +153,7 @@ impl<P: Specified> Choices<P> {
             text.as_ref().filter(|text| text.lifetime().is_long_lived()).map(LongLived::of_typed);
         let requests = match text.as_ref().is_some_and(Typed::reads_requests) {
             true => of_size.keys().iter().map(|n| (*n, requests::pool(*n))).collect(),
-            false => SortedMap::new(),
+            false => BTreeMap::new(),
         };
         Choices {
             of_size,

@@ -6,9 +6,9 @@
 use heardof_core::history::Object;
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
-use heardof_lean::SortedMap;
 use heardof_linear::{Operation, Search};
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 
 /// The limit of one search, for each call.
 const MAX_STEPS_PER_CALL: u64 = 2_000;
@@ -135,7 +135,7 @@ type State = Option<Datum>;
 /// The results of `execute` so far.
 struct Steps<'a> {
     object: &'a Object,
-    known: RefCell<SortedMap<(State, Datum), (State, Datum)>>,
+    known: RefCell<BTreeMap<(State, Datum), (State, Datum)>>,
     stuck: RefCell<Option<Stuck>>,
 }
 

@@ -7,8 +7,8 @@ use crate::chance::Chance;
 use crate::conditions::{Condition, Lasting};
 use crate::log_output::LogOutput;
 use heardof_core::{Datum, Pid};
-use heardof_lean::SortedSet;
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// How many requests of each writer must commit under load, one after the other.
@@ -34,7 +34,7 @@ pub(crate) struct Client<'a> {
     revoked: Cell<Option<usize>>,
     /// The requests in these entries.
     delivered: RefCell<Vec<Datum>>,
-    submitted: RefCell<SortedSet<Datum>>,
+    submitted: RefCell<BTreeSet<Datum>>,
 }
 
 impl Client<'_> {

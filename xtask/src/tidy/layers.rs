@@ -7,8 +7,7 @@ use super::Finding;
 use toml::{Table, Value};
 
 /// These crates have no third-party dependency either.
-const SELF_CONTAINED: [&str; 5] =
-    ["crates/builtins", "crates/core", "crates/ir", "crates/lean", "crates/model"];
+const SELF_CONTAINED: [&str; 4] = ["crates/builtins", "crates/core", "crates/ir", "crates/model"];
 
 /// The findings in one manifest.
 pub fn check(file: &str, manifest: &str, architecture: &str) -> Vec<Finding> {

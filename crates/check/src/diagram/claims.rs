@@ -12,7 +12,7 @@ use crate::formula::Reads;
 use crate::judge::evaluated;
 use heardof_core::ir::adversary::{Extension, is_hidden};
 use heardof_core::machine::Stuck;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// The states before one round.
 pub struct Layer {
@@ -25,7 +25,7 @@ pub struct Layer {
 /// The lenses of one exploration.
 #[derive(Default)]
 pub struct Claims {
-    by_spec: SortedMap<usize, Lens>,
+    by_spec: BTreeMap<usize, Lens>,
     of_limits: Option<Lens>,
 }
 

@@ -14,7 +14,7 @@ use crate::judge::Judge;
 use crate::step::{STUCK, Stepper};
 use heardof_core::Datum;
 use heardof_core::ir::adversary::Extension;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// For each process, so many layers add a row with one of its restarts to the sample.
 const SAMPLED_RESTARTS: usize = 3;
@@ -54,12 +54,12 @@ pub struct Layers<'a> {
     /// The number of states of each layer.
     counts: Vec<u128>,
     /// By round, if rounds recur: the states of all layers.
-    seen: SortedMap<usize, Diagram>,
+    seen: BTreeMap<usize, Diagram>,
     /// How many layers have been expanded.
     expanded: usize,
     claims: Claims,
     findings: Vec<Finding>,
-    examined: SortedSet<usize>,
+    examined: BTreeSet<usize>,
     /// Rows that show what the runs contain.
     sample: Vec<Vec<u32>>,
     /// For each process: in how many layers its restart changes more than ghost fields.
@@ -103,11 +103,11 @@ impl<'a> Layers<'a> {
             firsts,
             layers: vec![],
             counts: vec![],
-            seen: SortedMap::new(),
+            seen: BTreeMap::new(),
             expanded: 0,
             claims: Claims::default(),
             findings: vec![],
-            examined: SortedSet::new(),
+            examined: BTreeSet::new(),
             restarts: vec![0; stepper.set.n],
             has_old_messages: false,
             spent: 0,

@@ -10,7 +10,7 @@ use crate::joint::Numbered;
 use crate::judge::Judge;
 use crate::step::{Draws, Failure, STUCK, Single, Stepper, distinct};
 use heardof_core::ir::adversary::Extension;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// The number of a list of messages or of words.
@@ -89,7 +89,7 @@ pub struct Moves<'a> {
     /// By results and way: the outcomes.
     applied: FastMap<[u32; 2], List>,
     /// The processes, each with a word in which a restart changes more than ghost fields.
-    restarts: SortedSet<(usize, u32)>,
+    restarts: BTreeSet<(usize, u32)>,
     /// Only limits can react to a restart.
     limited: Option<Extension>,
 }
@@ -114,7 +114,7 @@ impl<'a> Moves<'a> {
             seats: Interner::default(),
             results: FastMap::default(),
             applied: FastMap::default(),
-            restarts: SortedSet::new(),
+            restarts: BTreeSet::new(),
             limited: extension.filter(|it| !it.limits().is_empty()),
         };
 
@@ -261,7 +261,7 @@ impl<'a> Moves<'a> {
         let Some(extension) = &self.limited else { return false };
         let fields = Fields::of(stepper.set.machine.algorithm().fields.iter().map(|it| !it.ghost));
 
-        let mut classes = [SortedSet::new(), SortedSet::new()];
+        let mut classes = [BTreeSet::new(), BTreeSet::new()];
         for word in outcomes {
             let local = stepper.now(*word);
             let has_restarted = extension.is_limited(stepper.locals.value(local));

@@ -9,7 +9,6 @@ use heardof_core::typed::{
     SystemOp, Typed, VecOp, WordOp,
 };
 use heardof_core::{Bounds, Sort};
-use heardof_lean::SortedSet;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
@@ -27,9 +26,9 @@ const MAX_FOLDING_DEPTH: usize = 8;
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Constants {
     /// They are not kept by sort, because a cast may lie between a value and its constant.
-    numbers: SortedSet<i128>,
+    numbers: BTreeSet<i128>,
     /// The constants that are added to a number, or subtracted from it, other than to count.
-    offsets: SortedSet<i128>,
+    offsets: BTreeSet<i128>,
     /// The sorts that have a literal or a calculation. Values of other sorts are only copied and
     /// compared with each other, like those of a type parameter.
     numeric: BTreeSet<Sort>,
@@ -92,7 +91,7 @@ impl Constants {
         let positive = || self.numbers.range(1..).copied();
         let of = |timeout: i128| positive().chain([1]).map(move |tick| timeout / tick);
         let within = positive().flat_map(of).filter(|ticks| range.contains(ticks));
-        let ticks: SortedSet<i128> = within.collect();
+        let ticks: BTreeSet<i128> = within.collect();
         ticks.into_iter().map(|ticks| ticks as usize).collect()
     }
 
@@ -128,7 +127,7 @@ impl Constants {
     /// Divides the constants into groups whose pools have at most `limit` entries, unless that of a
     /// single constant has more.
     pub(crate) fn groups(&self, sort: &Sort, bounds: &Bounds, limit: usize) -> Vec<Constants> {
-        let empty = Constants { numbers: SortedSet::new(), ..self.clone() };
+        let empty = Constants { numbers: BTreeSet::new(), ..self.clone() };
         let mut groups = vec![];
         let mut group = empty.clone();
         for number in &self.numbers {

@@ -4,8 +4,8 @@
 
 use heardof_core::datum::leak_names;
 use heardof_core::{Bounds, Datum, Phase, Pid, Sort, phase_from_u64, phase_to_u64};
-use heardof_lean::SortedSet;
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -82,7 +82,7 @@ impl Pool {
         is_valid: &dyn Fn(&Datum) -> bool,
     ) -> Vec<Datum> {
         let mut all = originals.to_vec();
-        let mut seen: SortedSet<Datum> = all.iter().cloned().collect();
+        let mut seen: BTreeSet<Datum> = all.iter().cloned().collect();
         let share = (limit / (2 * self.0.len()).max(1)).max(1);
         let attempts = originals.len() + limit * ATTEMPTS_PER_VARIANT;
 
@@ -222,8 +222,8 @@ pub(crate) fn enumerated(sort: &Sort, bounds: &Bounds) -> Range<i128> {
 }
 
 /// The sorts of the integers and phases inside `sort`.
-pub(crate) fn number_sorts(sort: &Sort) -> SortedSet<Sort> {
-    let found = RefCell::new(SortedSet::new());
+pub(crate) fn number_sorts(sort: &Sort) -> BTreeSet<Sort> {
+    let found = RefCell::new(BTreeSet::new());
     sort.any(&|part| {
         if matches!(part, Sort::Nat | Sort::Word(_) | Sort::Phase) {
             found.borrow_mut().insert(part.clone());

@@ -4,12 +4,12 @@
 
 use crate::domain::replaced;
 use heardof_core::{Datum, Sort, phase_from_u64};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// The `messages`, followed by their variants in which one number of `sorts`, or all of them, is at
 /// an end of its type.
 pub(crate) fn added(mut messages: Vec<Datum>, sort: &Sort, sorts: &[Sort]) -> Vec<Datum> {
-    let mut variants = SortedSet::new();
+    let mut variants = BTreeSet::new();
     for message in messages.iter().filter(|_| !sorts.is_empty()) {
         for is_largest in [true, false] {
             let mut all = Replacement { sorts, is_largest, only: None, seen: 0 };

@@ -12,7 +12,7 @@ use super::extremes;
 use heardof_core::datum::{Bounds, EnumerationError, leak_names, product};
 use heardof_core::signatures::{Claim, Knowledge};
 use heardof_core::{Datum, Faults, Machine, Pid, Set, Sort};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// The most forgeries of a round with signatures in any one state.
@@ -170,7 +170,7 @@ impl Forger<'_> {
     }
 
     /// The statements within the bounds, and those that a correct process has signed.
-    fn statements(&self, sort: &Sort) -> Result<SortedSet<Datum>, TooMany> {
+    fn statements(&self, sort: &Sort) -> Result<BTreeSet<Datum>, TooMany> {
         let correct = Pid::all(self.bounds.n).filter(|p| !self.byzantine.contains(p));
         Ok(correct
             .filter_map(|p| self.knowledge.signed_by(p))

@@ -21,7 +21,6 @@ use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::round::{self, Round};
 use heardof_core::typed::Effects;
 use heardof_core::{Datum, Pid, Sort};
-use heardof_lean::LeanSort;
 use std::hash::Hasher;
 use std::rc::Rc;
 
@@ -192,7 +191,7 @@ impl<'a> System<'a> {
                 let sent = at.old_messages(self.rounds(), (from, to));
                 old.extend(sent.map(|message| (from, message)));
             }
-            old.lean_sort_by_key(|(from, message)| (*from, message.digest.finish()));
+            old.sort_by_key(|(from, message)| (*from, message.digest.finish()));
             old.dedup_by_key(|(from, message)| (*from, message.digest));
             self.setup.meter.spend(WORK_PER_OLD_ROUND * (n * at.depth) as u64);
 

@@ -23,7 +23,6 @@ use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Stuck};
 use heardof_core::{Datum, Pid};
-use heardof_lean::LeanSort;
 use std::sync::Arc;
 
 /// One round at one phase, for one value of the parameters and one set of first states.
@@ -129,7 +128,7 @@ pub(super) fn search(
     let apart = stepper.placed(round).map_err(stuck("coordinator"))?
         | starting_differently(&mut stepper, task)?;
     let mut order: Vec<usize> = (0..task.n).collect();
-    order.lean_sort_by_key(|p| (Some(*p) != leader, apart >> p & 1 == 0, *p));
+    order.sort_by_key(|p| (Some(*p) != leader, apart >> p & 1 == 0, *p));
     let mut search = Search {
         now: judge.due(task.k, invariant),
         next: judge.due((task.k + 1) % a.rounds.len(), invariant),

@@ -14,8 +14,7 @@ use crate::explore::{Explored, Halt};
 use crate::hash::{FastMap, States};
 use crate::joint::Numbered;
 use crate::step::{Stepper, distinct};
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// A good phase that comes again and again: the state before it, and the rows after each of its
 /// rounds.
@@ -42,13 +41,13 @@ pub fn recurring(
     let good: Vec<Edges> =
         phases.good.iter().map(|rules| edges(stepper, rules)).collect::<Result<_, _>>()?;
     // For each stage, the components that contain one of its good phases.
-    let inside = |edges: &Edges| -> SortedSet<usize> {
+    let inside = |edges: &Edges| -> BTreeSet<usize> {
         let stays = |(from, all): &(usize, &Vec<usize>)| {
             all.iter().any(|to| components[*to] == components[*from])
         };
-        edges.iter().enumerate().filter(stays).map(|(from, _)| components[from]).lean_collect()
+        edges.iter().enumerate().filter(stays).map(|(from, _)| components[from]).collect()
     };
-    let containing: Vec<SortedSet<usize>> = good.iter().map(inside).collect();
+    let containing: Vec<BTreeSet<usize>> = good.iter().map(inside).collect();
     let first = good
         .first()
         .into_iter()

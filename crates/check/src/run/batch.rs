@@ -23,7 +23,7 @@ use crate::text::{Engine, Facts};
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Bounds, Datum};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
@@ -58,7 +58,7 @@ pub(super) struct Outcome {
     pub(super) bounds: Bounds,
     pub(super) widened: Widened,
     /// The stages whose good phase some state admits; `None` if liveness was not checked.
-    pub(super) good_stages: Option<SortedSet<usize>>,
+    pub(super) good_stages: Option<BTreeSet<usize>>,
     /// The rounds of the phase that are due in some state, as a mask.
     pub(super) due: u64,
     /// The rounds of the phase that are admitted in some state, as a mask.
@@ -72,7 +72,7 @@ pub(super) struct Outcome {
     /// What the runs contain.
     pub(super) contents: Contents,
     /// By the name of a termination: a run that does not reach it in many good phases.
-    pub(super) stalls: SortedMap<String, Counterexample>,
+    pub(super) stalls: BTreeMap<String, Counterexample>,
     /// The folded system was too large.
     pub(super) unfoldable: bool,
     /// Decision diagrams have explored some configuration.
@@ -115,7 +115,7 @@ impl Outcome {
             coverage,
             sightings: Sightings::default(),
             contents: Contents::default(),
-            stalls: SortedMap::new(),
+            stalls: BTreeMap::new(),
             has_diagrams: false,
             unfoldable: false,
         }

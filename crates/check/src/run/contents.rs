@@ -19,9 +19,8 @@ use heardof_core::ir::adversary::Extension;
 use heardof_core::mailbox::Tape;
 use heardof_core::round::{Act, Round};
 use heardof_core::typed::Typed;
-use heardof_lean::LeanSort;
-use heardof_lean::SortedMap;
 use sequel::Sequel;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// The choices of one excluded restart that are tried.
@@ -42,7 +41,7 @@ pub(super) enum Ending {
 
 /// What some explorations have seen of each element.
 #[derive(Clone, Default)]
-pub(super) struct Contents(SortedMap<(Claim, Element), Evidence>);
+pub(super) struct Contents(BTreeMap<(Claim, Element), Evidence>);
 
 impl Contents {
     /// `None` if only a sample of the states is listed, and the others might change the result.
@@ -298,7 +297,7 @@ impl<'s> Survey<'s, '_> {
             };
             impacts.push((impact, next.to_vec()));
         }
-        impacts.lean_sort_by_key(|(impact, _)| std::cmp::Reverse(*impact));
+        impacts.sort_by_key(|(impact, _)| std::cmp::Reverse(*impact));
         Some(impacts)
     }
 

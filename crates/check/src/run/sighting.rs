@@ -13,7 +13,7 @@ use crate::text::Facts;
 use heardof_core::Datum;
 use heardof_core::ir::Speaks;
 use heardof_core::machine::Subject;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// An initial configuration from which a run satisfies a function.
 #[derive(Clone)]
@@ -29,7 +29,7 @@ pub(super) struct Sighting {
 
 /// The smallest sighting of each function, by its index in the specification.
 #[derive(Clone, Default)]
-pub(super) struct Sightings(pub(super) SortedMap<usize, Sighting>);
+pub(super) struct Sightings(pub(super) BTreeMap<usize, Sighting>);
 
 impl Sightings {
     /// The sightings in one exploration, which ran under `rules`.
@@ -39,7 +39,7 @@ impl Sightings {
         rules: &[Numbered],
         explored: &Explored,
     ) -> Result<Sightings, Halt> {
-        let mut found = SortedMap::new();
+        let mut found = BTreeMap::new();
         for (spec, _) in stepper.set.machine.algorithm().sometimes() {
             if let Some(path) = shortest_path(stepper, rules, explored, spec)? {
                 let (facts, period) = (stepper.set.facts.clone(), stepper.period);

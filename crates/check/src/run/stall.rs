@@ -17,7 +17,6 @@ use crate::live::Phases;
 use crate::options::CheckError;
 use crate::requirement::{Reason, Requirement, Status};
 use heardof_core::Datum;
-use heardof_lean::LeanSort;
 
 /// A run counts as stuck after so many consecutive good phases.
 const GOOD_PHASES: usize = 24;
@@ -147,7 +146,7 @@ impl Search<'_> {
         }
 
         // Local states are numbered as they appear, and old ones are likely to close a loop.
-        rows.lean_sort_by_key(|next| next.iter().copied().map(u64::from).sum::<u64>());
+        rows.sort_by_key(|next| next.iter().copied().map(u64::from).sum::<u64>());
         for next in rows {
             self.path.push(next.clone());
             if self.stays_stuck(&next) {

@@ -13,8 +13,7 @@ use crate::work::CALL;
 use heardof_core::ir::schedule;
 use heardof_core::signatures::Claim;
 use heardof_core::{Datum, Sort};
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// The most tailored messages for one receiver if one, two, or more senders lie at once. Mailboxes
@@ -87,7 +86,7 @@ impl Stepper<'_> {
         let Setting { machine, facts, bounds, parameters, n, .. } = self.set;
         let a = machine.algorithm();
         let message = &a.rounds[s.round % self.rounds].message;
-        let collect = |numbers: &mut SortedSet<i128>, value: &Datum, sort: &Sort| {
+        let collect = |numbers: &mut BTreeSet<i128>, value: &Datum, sort: &Sort| {
             visit(value, sort, &mut |part, sort| {
                 numbers.extend(number_of(part).filter(|_| facts.constants.is_numeric(sort)));
                 numbers.extend(part.as_sequence().map(|elements| elements.len() as i128));
@@ -95,8 +94,8 @@ impl Stepper<'_> {
         };
 
         // Only `centres` get neighbours.
-        let mut centres = SortedSet::new();
-        let mut exact = SortedSet::new();
+        let mut centres = BTreeSet::new();
+        let mut exact = BTreeSet::new();
         if let Datum::Struct(_, _, values) = self.locals.value(local) {
             for (k, (value, field)) in values.iter().zip(&a.fields).enumerate() {
                 let is_centre = facts.forges_neighbours.get(k) == Some(&true);
@@ -150,7 +149,7 @@ impl Stepper<'_> {
             originals.iter().map(|m| self.messages.value(m - 1).clone()).collect();
 
         // The signatures of the originals are valid, and a Byzantine process signs anything.
-        let claims: SortedSet<Claim<'_>> = originals.iter().flat_map(Claim::all_in).lean_collect();
+        let claims: BTreeSet<Claim<'_>> = originals.iter().flat_map(Claim::all_in).collect();
         let is_supported = |claim: &Claim<'_>| match claim {
             Claim::Signed(signer, _) if fault.byzantine >> signer.index() & 1 == 1 => true,
             _ => claims.contains(claim),

@@ -6,7 +6,7 @@
 use super::End;
 use super::calls::Calls;
 use crate::{Datum, Sort};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// The kind of an operation whose type is no enum.
 pub const ANY_KIND: &str = "";
@@ -45,7 +45,7 @@ pub struct Service {
     callers: u64,
     refusers: u64,
     servers: u64,
-    kinds: SortedSet<&'static str>,
+    kinds: BTreeSet<&'static str>,
     has_succession: bool,
 }
 

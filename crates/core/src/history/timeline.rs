@@ -10,7 +10,7 @@
 
 use super::{Calls, End};
 use crate::{Datum, Pid};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// A longer time line shows only its end.
@@ -63,7 +63,7 @@ impl Timeline {
 impl fmt::Display for Timeline {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let end = |span: &Span| span.answered.as_ref().map(|(round, _)| *round);
-        let mut rounds = SortedSet::new();
+        let mut rounds = BTreeSet::new();
         rounds.extend(self.0.iter().flat_map(|span| [Some(span.started), end(span)]).flatten());
         let rounds =
             Vec::from_iter(rounds.iter().skip(rounds.len().saturating_sub(MAX_COLUMNS)).copied());

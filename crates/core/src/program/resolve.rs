@@ -19,7 +19,7 @@ use crate::semantics::Stuck;
 use crate::typed::{
     self, Builtin, Callee, Constructor, Effects, Expr, Function, Member, Node, Ty, Typed, Variable,
 };
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use total::Total;
 
 type Resolved<T> = Result<T, Stuck>;
@@ -103,7 +103,7 @@ pub(super) struct Resolver<'a> {
     total: Total,
     /// The index in `helpers` of each helper, for each combination of arguments known at compile
     /// time.
-    instances: SortedMap<(usize, Vec<Param>), usize>,
+    instances: BTreeMap<(usize, Vec<Param>), usize>,
     /// The branches that the current function records.
     marks: Option<&'a Marks>,
     pub(super) helpers: Vec<Routine>,

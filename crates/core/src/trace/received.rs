@@ -9,7 +9,7 @@
 use super::{HEADER_LINES, Trace, TraceError, pid, sealed, unsealed};
 use crate::signatures::{Claim, Knowledge};
 use crate::{Datum, Pid, Set, Sort};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// A message that a process has received from another.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -50,13 +50,13 @@ impl Received {
 pub struct Forgeries {
     faulty: Set<Pid>,
     /// By round, receiver and sender.
-    messages: SortedMap<(usize, Pid, Pid), String>,
+    messages: BTreeMap<(usize, Pid, Pid), String>,
 }
 
 impl Forgeries {
     /// No messages yet of these faulty processes.
     pub fn of(faulty: Set<Pid>) -> Forgeries {
-        Forgeries { faulty, messages: SortedMap::new() }
+        Forgeries { faulty, messages: BTreeMap::new() }
     }
 
     /// Reads the recordings of a run, each as source and text. If they have messages, a process

@@ -18,7 +18,7 @@ use crate::term::{I, J, K, Q, Term, number};
 use heardof_core::Sort;
 use heardof_core::ir::Op;
 use heardof_core::typed::{ContextOp, Expr, Node, Typed};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// A counter with smaller constants is not taken for a clock.
@@ -37,15 +37,15 @@ const RATE_COST: u32 = 8;
 /// The numbers above 1 that a program names, and the fields that it advances.
 #[derive(Default)]
 pub(super) struct Constants {
-    by_sort: SortedMap<Sort, SortedMap<u64, Term>>,
+    by_sort: BTreeMap<Sort, BTreeMap<u64, Term>>,
     /// With their sorts.
-    clocks: SortedMap<String, Sort>,
+    clocks: BTreeMap<String, Sort>,
     /// The fields that it sets to a constant. Such a clock is a stopwatch.
-    reset: SortedSet<String>,
+    reset: BTreeSet<String>,
     /// The constants that the adversary chooses from, as it does for the tick of a clock.
-    ticks: SortedSet<u64>,
+    ticks: BTreeSet<u64>,
     /// The fields whose order the program tests.
-    compared: SortedSet<String>,
+    compared: BTreeSet<String>,
     /// The sorts of the messages.
     sent: Vec<Sort>,
 }
@@ -291,7 +291,7 @@ impl Generator {
         }
 
         // By the largest difference that it allows: a bound, and whether it has two constants.
-        let mut bounds = SortedMap::new();
+        let mut bounds = BTreeMap::new();
         let mut bound = |difference: i128, left: Option<&Term>, op, right: Option<&Term>| {
             let plus = |it: Term, constant: Option<&Term>| {
                 constant.map_or(it.clone(), |constant| it.plus(&widened(&a.sort, constant)))

@@ -7,7 +7,6 @@ use super::operand::{Form, Operand, Root};
 use super::relation::{equal, less};
 use super::{Generator, Kind, Placed, core};
 use crate::term::{I, J, Node, Term};
-use heardof_lean::LeanSort;
 
 /// The most conjunctions. The dearest are the first to go.
 const MAX_CONJUNCTIONS: usize = 400;
@@ -39,7 +38,7 @@ impl Generator {
                 }
             }
         }
-        pairs.lean_sort_by_key(|(a, b)| a.cost + b.cost);
+        pairs.sort_by_key(|(a, b)| a.cost + b.cost);
         pairs.truncate(MAX_CONJUNCTIONS);
 
         for (a, b) in pairs {

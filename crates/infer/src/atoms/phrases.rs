@@ -21,14 +21,14 @@ use heardof_core::typed::{
     Builtin, Constructor, ContextOp, Effects, Expr, Function, NewOp, Node, Parameter, Pattern,
     SystemOp, Ty, Type, Typed, VecOp,
 };
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// The most nodes of a phrase, after its variables are replaced by their definitions.
 const MAX_NODES: usize = 40;
 
 /// The phrases of the rounds, of the specification and of their helpers.
 pub(super) fn phrases(Vocabulary { typed, sorts, bodies, .. }: &Vocabulary<'_>) -> Vec<Operand> {
-    let mut definitions = SortedMap::new();
+    let mut definitions = BTreeMap::new();
     for e in nodes(bodies) {
         if let Node::Let(Pattern::Bind(variable), value) = &e.node {
             definitions.insert(variable.id, &**value);
@@ -50,7 +50,7 @@ struct Program<'a> {
     typed: &'a Typed,
     sorts: &'a Sorts,
     /// By the id of a variable, the value that its `let` gives it.
-    definitions: SortedMap<u32, &'a Expr>,
+    definitions: BTreeMap<u32, &'a Expr>,
 }
 
 impl Program<'_> {

@@ -12,7 +12,7 @@ use crate::term::{OWN, S, Term, call, number, state};
 use heardof_core::Sort;
 use heardof_core::ir::Op;
 use heardof_core::typed::{Expr, Function, NewOp, Node, PidOp, Ty, Typed};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// The ids that the program names: by a constant, or by their index.
 pub(super) fn constants(it: &Vocabulary<'_>) -> Vec<Operand> {
@@ -27,7 +27,7 @@ pub(super) fn lasting(typed: &Typed) -> Vec<Operand> {
 
 fn named_in(typed: &Typed, bodies: &[Expr]) -> Vec<Operand> {
     let id = |term: Term, name: String| Operand::new(term, name, Sort::Pid, Root::Global);
-    let mut by_index = SortedMap::new();
+    let mut by_index = BTreeMap::new();
     for index in nodes(bodies).into_iter().filter_map(named_index) {
         by_index.insert(index, id(call("Pid::new", &[&number(index)]), format!("p{index}")));
     }

@@ -7,7 +7,7 @@
 use crate::histories::without_histories;
 use heardof_core::Sort;
 use heardof_core::typed::{Expr, PidOp, Typed};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// A partial order, by its method.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -62,13 +62,13 @@ impl Sorts {
         if keys == Keys::Nested && typed.source.parameters.has_roles() {
             sorts.ordered.retain(|sort| *sort != Sort::Pid);
         }
-        let mut uses = SortedMap::new();
+        let mut uses = BTreeMap::new();
         sorts.count_keys(&without_histories(&typed.source), &mut uses);
         sorts.key = uses.into_iter().max_by_key(|(_, count)| *count).map(|(sort, _)| sort);
         sorts
     }
 
-    fn count_keys(&self, sort: &Sort, uses: &mut SortedMap<Sort, usize>) {
+    fn count_keys(&self, sort: &Sort, uses: &mut BTreeMap<Sort, usize>) {
         let (key, inner): (Option<&Sort>, Vec<&Sort>) = match sort {
             _ if self.is_generic(sort) => return,
             _ if let Some(element) = sort.as_sequence() => (Some(&Sort::Nat), vec![element]),

@@ -12,19 +12,18 @@ use crate::finite::subterms;
 use crate::term::{self, S, joined, number, over_processes};
 use heardof_core::Sort as Data;
 use heardof_core::ir::{Algorithm, Op};
-use heardof_lean::{LeanCollect, SortedMap, SortedSet};
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::Open;
 use heardof_prove::slice::counts_values;
 use heardof_prove::term::linear::{difference, linear};
 use heardof_prove::term::{Term, TermNode};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Larger coefficients are the limits of types.
 const MAX_COEFFICIENT: i64 = 1000;
 
 /// The coefficients of n (`None`) and of the parameters with these names, and a constant.
-type Sum = (SortedMap<Option<&'static str>, i64>, i64);
+type Sum = (BTreeMap<Option<&'static str>, i64>, i64);
 
 /// `factor * count + rest > 0`, where `factor` is positive.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -37,7 +36,7 @@ pub(super) struct Threshold {
 
 impl Threshold {
     pub fn is_two(&self) -> bool {
-        self.factor == 1 && self.rest == (SortedMap::new(), -1)
+        self.factor == 1 && self.rest == (BTreeMap::new(), -1)
     }
 
     /// That enough processes `q` pass a test.
@@ -114,7 +113,7 @@ fn is_relation(open: &Open, formula: Term) -> bool {
 }
 
 /// The quotients q with `d * q <= dividend` among the hypotheses, with d and the dividend.
-fn quotients(open: &Open) -> SortedMap<Term, (i64, Term)> {
+fn quotients(open: &Open) -> BTreeMap<Term, (i64, Term)> {
     let hypotheses = open.rounds.iter().flat_map(|round| &round.through);
     let definitions = hypotheses.filter(|it| matches!(open.terms.node(**it), TermNode::And(_)));
     let quotient = |bound: Term| match *open.terms.node(bound) {
@@ -126,7 +125,7 @@ fn quotients(open: &Open) -> SortedMap<Term, (i64, Term)> {
         }
         _ => None,
     };
-    definitions.flat_map(|it| open.terms.children(*it)).filter_map(quotient).lean_collect()
+    definitions.flat_map(|it| open.terms.children(*it)).filter_map(quotient).collect()
 }
 
 fn add(sum: &mut Sum, factor: i64, other: &Sum) {
@@ -138,14 +137,14 @@ fn add(sum: &mut Sum, factor: i64, other: &Sum) {
 struct Reader<'a> {
     algorithm: &'a Algorithm,
     open: &'a Open,
-    quotients: SortedMap<Term, (i64, Term)>,
+    quotients: BTreeMap<Term, (i64, Term)>,
 }
 
 impl Reader<'_> {
     /// Those of the wanted comparisons in these formulas.
-    fn thresholds(&self, formulas: &[Term], wanted: impl Fn(Term) -> bool) -> SortedSet<Threshold> {
+    fn thresholds(&self, formulas: &[Term], wanted: impl Fn(Term) -> bool) -> BTreeSet<Threshold> {
         let comparisons = subterms(&self.open.terms, formulas).into_iter().filter(|it| wanted(*it));
-        comparisons.filter_map(|term| self.threshold(term)).lean_collect()
+        comparisons.filter_map(|term| self.threshold(term)).collect()
     }
 
     /// A comparison of one count with n and the parameters, or its negation, as
@@ -168,7 +167,7 @@ impl Reader<'_> {
         let mut rest = self.sum((sum, constant))?;
         if let Some((sign @ (1 | -1), (divisor, dividend))) = quotient {
             // m > ⌊e / d⌋ means d·m > e, and m + ⌊e / d⌋ > 0 means d·(m − 1) + e + 1 > 0.
-            let mut scaled = (SortedMap::new(), if sign == 1 { 1 - divisor } else { 0 });
+            let mut scaled = (BTreeMap::new(), if sign == 1 { 1 - divisor } else { 0 });
             add(&mut scaled, divisor, &rest);
             add(&mut scaled, sign, &self.sum(linear(terms, dividend))?);
             (factor, rest) = (factor * divisor, scaled);

@@ -3,8 +3,8 @@
 //! Example: `or([a, b])` is the negation of the gate `and([!a, !b])`, and `and([a, !a])` is
 //! [`Wire::FALSE`] without a gate.
 
-use heardof_lean::SortedMap;
 use rustc_hash::FxHashMap;
+use std::collections::BTreeMap;
 use std::ops::Not;
 use std::rc::Rc;
 
@@ -47,7 +47,7 @@ impl Not for Wire {
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Linear {
     /// A variable has the number of a node of the circuit.
-    pub factors: SortedMap<usize, i64>,
+    pub factors: BTreeMap<usize, i64>,
     pub constant: i64,
 }
 
@@ -68,8 +68,8 @@ pub(super) struct Circuit {
     nodes: Vec<Option<Rc<[Wire]>>>,
     gates: FxHashMap<Rc<[Wire]>, Wire>,
     /// The inputs that stand for arithmetic, in both directions.
-    meanings: SortedMap<usize, Meaning>,
-    meant: SortedMap<Meaning, Wire>,
+    meanings: BTreeMap<usize, Meaning>,
+    meant: BTreeMap<Meaning, Wire>,
 }
 
 impl Circuit {
@@ -77,8 +77,8 @@ impl Circuit {
         Circuit {
             nodes: vec![None],
             gates: FxHashMap::default(),
-            meanings: SortedMap::new(),
-            meant: SortedMap::new(),
+            meanings: BTreeMap::new(),
+            meant: BTreeMap::new(),
         }
     }
     pub fn len(&self) -> usize {

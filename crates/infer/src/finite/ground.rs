@@ -11,12 +11,12 @@ use super::circuit::{Circuit, Linear, Wire};
 use super::messages::messages;
 use super::number::{Number, select};
 use super::ranges::{Dimensions, Range, Size, subterms};
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_logic::keys::Place;
 use heardof_prove::lower::open::Open;
 use heardof_prove::slice::{counts_values, is_image_size};
 use heardof_prove::term::{Fun, Role, Sort, Term, TermNode, Var};
 use rustc_hash::FxHashMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// The most nodes of a circuit, and the most remembered subterms.
@@ -81,16 +81,16 @@ pub(super) struct Grounder<'a> {
     size: Size,
     pub circuit: Circuit,
     /// The entries that were read, by their arguments.
-    pub tables: SortedMap<Fun, SortedMap<Vec<i64>, Value>>,
+    pub tables: BTreeMap<Fun, BTreeMap<Vec<i64>, Value>>,
     bindings: FxHashMap<Var, i64>,
     known: FxHashMap<(Term, u128), Value>,
     /// While this wire is true, the size of an image that is not empty is an arbitrary number. It
     /// is constant unless an atom over two states counts values.
     pub opaque: Wire,
     /// The sizes of images by the wires of their members, which equal formulas share.
-    images: SortedMap<Vec<Wire>, Number>,
+    images: BTreeMap<Vec<Wire>, Number>,
     /// What each set of sent messages can have, in ascending order.
-    messages: SortedMap<Fun, Rc<[Vec<i64>]>>,
+    messages: BTreeMap<Fun, Rc<[Vec<i64>]>>,
     /// The quantifiers that were looked at.
     quantifiers: FxHashMap<Term, Rc<Quantifier>>,
     /// How many values were computed.
@@ -103,7 +103,7 @@ pub(super) struct Grounder<'a> {
 struct Quantifier {
     /// Those that are parts of a sent message, and all values that they have together.
     parts: Vec<Var>,
-    values: SortedSet<Vec<i64>>,
+    values: BTreeSet<Vec<i64>>,
     others: Vec<Var>,
 }
 
@@ -125,7 +125,7 @@ impl<'a> Grounder<'a> {
             known,
             opaque,
             images,
-            messages: SortedMap::new(),
+            messages: BTreeMap::new(),
             quantifiers: FxHashMap::default(),
             computed: 0,
             branches: 0,

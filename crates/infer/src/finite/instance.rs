@@ -10,10 +10,10 @@ use super::sat::{Answer, Sat};
 use super::smt::Smt;
 use crate::budget::propagations;
 use crate::rows::{Key, Literal, Row};
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_prove::lower::open::Open;
 use heardof_prove::solver::Choice;
 use heardof_prove::term::{Fun, Term, Var};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The work of grounding one subterm, in propagations.
 const GROUNDING_WORK: u64 = 8;
@@ -26,7 +26,7 @@ pub(crate) struct Layout {
     /// How each atom uses the key.
     pub keys: Vec<Key>,
     /// By round, the variable for its old messages.
-    pub variables: SortedMap<usize, MessageVariable>,
+    pub variables: BTreeMap<usize, MessageVariable>,
     /// The solver for unbounded numbers, if there are some.
     pub solver: Option<Choice>,
 }
@@ -120,11 +120,11 @@ pub(crate) struct Instance<'a> {
     points: Vec<Point>,
     /// By side, how many nodes of the circuit its atoms need.
     ends: [usize; 3],
-    solvers: SortedMap<Stage, Sat>,
+    solvers: BTreeMap<Stage, Sat>,
     /// Takes their place where numbers are unbounded.
     smt: Option<Smt>,
     /// The wire that says that a clause holds at all points.
-    clauses: SortedMap<(Vec<Literal>, Side), Wire>,
+    clauses: BTreeMap<(Vec<Literal>, Side), Wire>,
     /// The stage of the last satisfying assignment, and the values of the nodes that were needed so
     /// far.
     model: (Stage, Vec<bool>),
@@ -150,9 +150,9 @@ impl<'a> Instance<'a> {
             grounder: Grounder::new(open, dimensions, size),
             points: vec![],
             ends: [0; 3],
-            solvers: SortedMap::new(),
+            solvers: BTreeMap::new(),
             smt: layout.solver.as_ref().map(|choice| Smt::start(choice).ok_or(0u64)).transpose()?,
-            clauses: SortedMap::new(),
+            clauses: BTreeMap::new(),
             model: (Stage::Initial, vec![]),
             work: 0,
         };
@@ -251,7 +251,7 @@ impl<'a> Instance<'a> {
         let Ok(mut given) = self.hypotheses(stage) else { return Outcome::Unknown };
         let Ok(failures) = self.failures(&mut given, question) else { return Outcome::Unknown };
         let clauses: Vec<Wire> = assumed.iter().map(|clause| self.clause(clause, side)).collect();
-        let (mut needed, mut is_decided) = (SortedSet::new(), true);
+        let (mut needed, mut is_decided) = (BTreeSet::new(), true);
         for failure in failures {
             let first = given.len() + failure.len();
             match self.solve(stage, &[&given[..], &failure, &clauses].concat()) {

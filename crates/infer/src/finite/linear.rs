@@ -7,11 +7,11 @@
 
 use super::circuit::{Circuit, Linear, Meaning, Wire};
 use super::number::Number;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 impl Linear {
     pub fn constant(constant: i64) -> Linear {
-        Linear { factors: SortedMap::new(), constant }
+        Linear { factors: BTreeMap::new(), constant }
     }
 
     pub fn unknown(circuit: &mut Circuit) -> Linear {

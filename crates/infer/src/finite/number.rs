@@ -5,8 +5,7 @@
 //! same wires, as `≥ 3` and `≥ 6`.
 
 use super::circuit::{Circuit, Wire};
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::rc::Rc;
 
@@ -75,7 +74,7 @@ impl Number {
     }
 
     pub fn plus(&self, circuit: &mut Circuit, other: &Number) -> Number {
-        let mut ways: SortedMap<i64, Vec<Wire>> = SortedMap::new();
+        let mut ways: BTreeMap<i64, Vec<Wire>> = BTreeMap::new();
         for &(a, at_least_a) in self.0.iter() {
             for &(b, at_least_b) in other.0.iter() {
                 let both = circuit.and([at_least_a, at_least_b]);
@@ -104,8 +103,7 @@ impl Number {
     }
     /// The number of the case whose condition holds. Exactly one does.
     pub fn select(circuit: &mut Circuit, cases: &[(Wire, Number)]) -> Number {
-        let values: SortedSet<i64> =
-            cases.iter().flat_map(|(_, number)| number.values()).lean_collect();
+        let values: BTreeSet<i64> = cases.iter().flat_map(|(_, number)| number.values()).collect();
         let step = |value: i64| {
             let wires = cases.iter().map(|(case, number)| (*case, number.at_least(value)));
             (value, select(circuit, &Vec::from_iter(wires)))
@@ -140,7 +138,7 @@ mod tests {
             a.times(3).plus(&mut circuit, &b.times(-2)).plus(&mut circuit, &Number::constant(5));
         let (below, same) = (a.at_most(&mut circuit, &b), a.times(2).equals(&mut circuit, &b));
         let larger = Number::select(&mut circuit, &[(below, b.clone()), (!below, a.clone())]);
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         for bits in 0..1u32 << inputs.len() {
             let mut nodes = vec![];
             circuit.evaluate(&mut nodes, circuit.len(), |node, _| {

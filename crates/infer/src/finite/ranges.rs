@@ -6,11 +6,11 @@
 //! Example: in Raft the commit index has the dimension of the log's length, and ranges up to the
 //! longest log. Terms have another one.
 
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_logic::keys::{Classes, Place};
 use heardof_prove::lower::open::Open;
 use heardof_prove::origin::Origin;
 use heardof_prove::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The largest number of a dimension that is neither a count nor a key, unless the algorithm names
 /// a larger one.
@@ -68,21 +68,21 @@ impl Dimension {
 pub(crate) struct Dimensions {
     classes: Classes,
     /// The variables that the algorithm's own formulas bind.
-    variables: SortedSet<Var>,
+    variables: BTreeSet<Var>,
     /// The largest numeral that each dimension is compared with.
-    numerals: SortedMap<Place, i64>,
+    numerals: BTreeMap<Place, i64>,
     /// The dimensions whose order the algorithm uses.
-    ordered: SortedSet<Place>,
+    ordered: BTreeSet<Place>,
     /// The dimensions that the algorithm calculates with.
-    calculated: SortedSet<Place>,
+    calculated: BTreeSet<Place>,
     /// The dimensions that are compared with a negative numeral.
-    negative: SortedSet<Place>,
+    negative: BTreeSet<Place>,
     /// The largest constant above 1 that each dimension is combined with.
-    constants: SortedMap<Place, i64>,
+    constants: BTreeMap<Place, i64>,
     /// The dimensions in which the algorithm adds or subtracts two numbers.
-    summed: SortedSet<Place>,
+    summed: BTreeSet<Place>,
     /// The dimensions to which it adds a small constant above 1.
-    shifted: SortedSet<Place>,
+    shifted: BTreeSet<Place>,
     /// Whether they are those of [`Dimensions::widened`].
     is_wide: bool,
     /// Whether some numbers are keys, and whether these are compared with counts.
@@ -93,7 +93,7 @@ pub(crate) struct Dimensions {
 
 impl Dimensions {
     pub fn of(open: &Open) -> Dimensions {
-        let mut formulas = SortedSet::from_iter(open.initial.iter().copied());
+        let mut formulas = BTreeSet::from_iter(open.initial.iter().copied());
         formulas.extend(open.rounds.iter().flat_map(|round| &round.through));
         for condition in open.goals.iter().map(|goal| &goal.condition) {
             let given = condition.hypotheses.iter().filter(|h| h.origin() != Origin::Sort("round"));
@@ -306,10 +306,10 @@ impl Dimensions {
     }
 
     /// The dimensions of the parts of these numbers.
-    fn of_parts(&self, terms: &Terms, numbers: &[Term]) -> SortedSet<Place> {
+    fn of_parts(&self, terms: &Terms, numbers: &[Term]) -> BTreeSet<Place> {
         let of_number = |number: &Term| match *terms.node(*number) {
             TermNode::App(..) | TermNode::Card(_) => {
-                SortedSet::from_iter(self.classes.of_term(terms, *number))
+                BTreeSet::from_iter(self.classes.of_term(terms, *number))
             }
             TermNode::Ite(_, a, b) => self.of_parts(terms, &[a, b]),
             _ => self.of_parts(terms, &terms.children(*number)),
@@ -416,8 +416,8 @@ fn is_stored(terms: &Terms, fun: Fun) -> bool {
 }
 
 /// Each subterm once.
-pub(crate) fn subterms(terms: &Terms, formulas: &[Term]) -> SortedSet<Term> {
-    let (mut seen, mut pending) = (SortedSet::new(), formulas.to_vec());
+pub(crate) fn subterms(terms: &Terms, formulas: &[Term]) -> BTreeSet<Term> {
+    let (mut seen, mut pending) = (BTreeSet::new(), formulas.to_vec());
     while let Some(term) = pending.pop() {
         if seen.insert(term) {
             pending.extend(terms.children(term));

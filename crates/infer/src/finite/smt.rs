@@ -5,9 +5,9 @@
 
 use super::circuit::{Circuit, Linear, Meaning, Wire};
 use super::sat::Answer;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_prove::effort::Meter;
 use heardof_prove::solver::{self, Choice, Options, Solver};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The work after which a question is given up.
@@ -19,7 +19,7 @@ pub(super) struct Smt {
     solver: Solver,
     meter: Meter,
     /// The free inputs that the last question depends on, with their values in its model.
-    inputs: SortedMap<usize, i64>,
+    inputs: BTreeMap<usize, i64>,
 }
 
 impl Smt {
@@ -28,7 +28,7 @@ impl Smt {
         let mut solver = Solver::start(choice, &options).ok()?;
         solver.send("(declare-fun n0 () Bool)(assert (not n0))");
         solver.push();
-        Some(Smt { meter: solver.effort().meter(), solver, inputs: SortedMap::new() })
+        Some(Smt { meter: solver.effort().meter(), solver, inputs: BTreeMap::new() })
     }
 
     pub fn work(&self) -> Duration {
@@ -87,7 +87,7 @@ impl Smt {
     fn send(&mut self, circuit: &Circuit, wires: &[Wire]) {
         let mut pending = Vec::from_iter(wires.iter().map(|wire| wire.node()));
         let mut definitions = String::new();
-        let mut sent = SortedSet::from([0]);
+        let mut sent = BTreeSet::from([0]);
         self.inputs.clear();
         while let Some(node) = pending.pop() {
             if !sent.insert(node) {

@@ -3,23 +3,22 @@
 
 use super::{ClauseId, Goal, Item, Search};
 use crate::finite::{Question, Side, Stage};
-use heardof_lean::SortedSet;
-use heardof_lean::{LeanCollect, LeanSort};
+use std::collections::BTreeSet;
 
 /// The most clauses that are considered.
 const MAX_CLAUSES: usize = 32;
 
 impl Search<'_> {
     /// No item follows from the others. `None` if `go_on` has ended the work.
-    pub fn inductive(&mut self, go_on: &dyn Fn(&Self) -> bool) -> Option<SortedSet<Item>> {
+    pub fn inductive(&mut self, go_on: &dyn Fn(&Self) -> bool) -> Option<BTreeSet<Item>> {
         self.use_level(self.level);
         let mut clauses: Vec<ClauseId> = (0..self.clauses.len()).collect();
         clauses.retain(|clause| !self.counts(*clause));
-        clauses.lean_sort_by_key(|clause| self.cost(*clause));
+        clauses.sort_by_key(|clause| self.cost(*clause));
         clauses.truncate(MAX_CLAUSES);
 
         let before = |round| clauses.iter().map(move |clause| (round, *clause));
-        let mut items: SortedSet<Item> = (0..self.allowed.len()).flat_map(before).lean_collect();
+        let mut items: BTreeSet<Item> = (0..self.allowed.len()).flat_map(before).collect();
         for instance in 0..self.instances.len() {
             // Dropping an item can break one that has passed, also in a smaller system. The prover
             // finds that.
@@ -41,7 +40,7 @@ impl Search<'_> {
     /// Drops the items that fail initially or in a round. Returns whether there were some.
     fn drop_broken(
         &mut self,
-        items: &mut SortedSet<Item>,
+        items: &mut BTreeSet<Item>,
         instance: usize,
         go_on: &dyn Fn(&Self) -> bool,
     ) -> Option<bool> {
@@ -66,7 +65,7 @@ impl Search<'_> {
         Some(items.len() < before)
     }
 
-    fn is_implied(&mut self, (round, clause): Item, items: &SortedSet<Item>) -> bool {
+    fn is_implied(&mut self, (round, clause): Item, items: &BTreeSet<Item>) -> bool {
         let others = before_round(items, round).into_iter().filter(|other| *other != clause);
         let assumed: Vec<_> = others.map(|other| &self.clauses[other][..]).collect();
         let question = Question::Clause(&self.clauses[clause], Side::Before);
@@ -77,6 +76,6 @@ impl Search<'_> {
     }
 }
 
-pub(super) fn before_round(items: &SortedSet<Item>, round: usize) -> Vec<ClauseId> {
+pub(super) fn before_round(items: &BTreeSet<Item>, round: usize) -> Vec<ClauseId> {
     items.iter().filter(|item| item.0 == round).map(|item| item.1).collect()
 }

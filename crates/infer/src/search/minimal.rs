@@ -3,9 +3,8 @@
 use super::inductive::before_round;
 use super::{ClauseId, Goal, Item, Search, Support};
 use crate::finite::Outcome;
-use heardof_lean::LeanSort;
-use heardof_lean::{SortedMap, SortedSet};
 use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 impl Search<'_> {
     /// The clauses of `core` that a goal needs in one instance. The `kept` ones are needed
@@ -15,12 +14,12 @@ impl Search<'_> {
         goal: Goal,
         instance: usize,
         mut core: Vec<ClauseId>,
-        kept: &SortedSet<ClauseId>,
+        kept: &BTreeSet<ClauseId>,
     ) -> Vec<ClauseId> {
         let round = self.round(goal);
         let mut doubtful: Vec<ClauseId> =
             core.iter().copied().filter(|clause| !kept.contains(clause)).collect();
-        doubtful.lean_sort_by_key(|clause| {
+        doubtful.sort_by_key(|clause| {
             let is_established = self.established.contains(&(round, *clause));
             (goal == Goal::After(round, *clause), is_established, Reverse(self.cost(*clause)))
         });
@@ -37,7 +36,7 @@ impl Search<'_> {
     }
 
     /// The items in the proofs of these conditions.
-    pub fn items(&self, conditions: &[usize]) -> SortedSet<Item> {
+    pub fn items(&self, conditions: &[usize]) -> BTreeSet<Item> {
         self.needed(conditions).1
     }
 
@@ -50,8 +49,8 @@ impl Search<'_> {
     pub fn minimize(&mut self, conditions: &[usize], go_on: &dyn Fn(&Self) -> bool) {
         let items = self.items(conditions);
         let mut clauses: Vec<ClauseId> =
-            items.iter().map(|(_, clause)| *clause).collect::<SortedSet<_>>().into_iter().collect();
-        clauses.lean_sort_by_key(|clause| Reverse(self.cost(*clause)));
+            items.iter().map(|(_, clause)| *clause).collect::<BTreeSet<_>>().into_iter().collect();
+        clauses.sort_by_key(|clause| Reverse(self.cost(*clause)));
         for clause in clauses {
             if go_on(self) {
                 self.remove(conditions, clause);
@@ -60,9 +59,9 @@ impl Search<'_> {
     }
 
     /// The goals and the items that the conditions need, directly or not.
-    fn needed(&self, conditions: &[usize]) -> (Vec<Goal>, SortedSet<Item>) {
+    fn needed(&self, conditions: &[usize]) -> (Vec<Goal>, BTreeSet<Item>) {
         let mut goals = Vec::from_iter(conditions.iter().copied().map(Goal::Condition));
-        let mut items = SortedSet::new();
+        let mut items = BTreeSet::new();
         let mut next = 0;
         while let Some(&goal) = goals.get(next) {
             next += 1;
@@ -80,7 +79,7 @@ impl Search<'_> {
         let (mut goals, items) = self.needed(conditions);
         goals.retain(|goal| !matches!(goal, Goal::After(_, clause) if *clause == removed));
 
-        let mut replaced = SortedMap::new();
+        let mut replaced = BTreeMap::new();
         for instance in 0..self.instances.len() {
             for &goal in &goals {
                 let own = self.supports.get(&(goal, instance));

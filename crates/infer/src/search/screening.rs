@@ -9,7 +9,7 @@
 
 use super::{ClauseId, Failure, Goal, Item, Search, Source};
 use crate::finite::Side;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 impl Search<'_> {
     /// A clause that excludes the first state of the last counterexample of an instance.
@@ -17,7 +17,7 @@ impl Search<'_> {
         &mut self,
         goal: Goal,
         instance: usize,
-        needed: &SortedSet<Item>,
+        needed: &BTreeSet<Item>,
         go_on: &dyn Fn(&Self) -> bool,
     ) -> Result<Option<ClauseId>, Failure> {
         let rows = self.instances[instance].rows(Side::Before);
@@ -53,7 +53,7 @@ impl Search<'_> {
     pub(super) fn presume(
         &mut self,
         goal: Goal,
-        needed: &SortedSet<Item>,
+        needed: &BTreeSet<Item>,
         assumed: &mut Vec<ClauseId>,
     ) {
         let round = self.round(goal);
@@ -64,7 +64,7 @@ impl Search<'_> {
                 .filter(|item| self.is_alive(*item) && !self.fails_in_runs(*item)),
         };
 
-        let known = SortedSet::from_iter(needed.iter().chain(&self.established).copied());
+        let known = BTreeSet::from_iter(needed.iter().chain(&self.established).copied());
         let known = Vec::from_iter(known);
         for item @ (before, clause) in own.into_iter().chain(known) {
             if before == round && !assumed.contains(&clause) && self.is_alive(item) {
@@ -90,7 +90,7 @@ impl Search<'_> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Goal, Search, Side, SortedSet};
+    use super::{BTreeSet, Goal, Search, Side};
     use crate::atoms::Span;
     use crate::budget::Budget;
     use crate::finite::{Outcome, Size};
@@ -160,7 +160,7 @@ mod tests {
                 .expect("the property needs an invariant");
             let state = search.instances[instance].rows(Side::Before);
 
-            let clause = search.screened(goal, instance, &SortedSet::new(), &|_| true);
+            let clause = search.screened(goal, instance, &BTreeSet::new(), &|_| true);
             let clause = &search.clauses[clause.ok().flatten().expect("a clause excludes it")];
             assert!(state.iter().any(|row| row.violates(clause)));
             assert_eq!(reachable.iter().all(|row| !row.violates(clause)), is_added);

@@ -18,12 +18,12 @@ use crate::components::substitution::template;
 use crate::components::{error_at, function};
 use crate::sorts::{SortError, Ty, callable};
 use crate::typed::{self, Builtin, Resolution, Typed};
-use heardof_lean::SortedMap;
 use heardof_model::Datum;
 use heardof_model::ir::ascription::Ascription;
 use heardof_model::ir::{
     Algorithm, Expr, ExprNode, Function, Pat, Pos, Speaks, SpecKind, SpecText,
 };
+use std::collections::BTreeMap;
 
 /// The prefix of the hidden field with the value that the last restart has overwritten, if any.
 const WAS: &str = "$was_";
@@ -83,7 +83,7 @@ pub(crate) fn with_written_properties(algorithm: &Algorithm) -> Option<Algorithm
 #[derive(Default)]
 pub(super) struct Watchers {
     /// By index of `specs`: the fields that it reads, and that a restart may change.
-    fields: SortedMap<usize, Vec<&'static str>>,
+    fields: BTreeMap<usize, Vec<&'static str>>,
 }
 
 impl Watchers {
@@ -93,7 +93,7 @@ impl Watchers {
         let mut changed = typed.source.fields.clone();
         changed.retain(|it| is_counter(it.name) || !it.ghost && restart.may_change(it.name));
 
-        let mut fields = SortedMap::new();
+        let mut fields = BTreeMap::new();
         for k in (0..typed.specs.len()).filter(|k| is_of_steps(&typed.source.specs[*k])) {
             let bodies = typed.reachable([&typed.specs[k].function]);
             let is_read = |field: &&str| {
@@ -220,7 +220,7 @@ impl View {
 }
 
 /// The view of each variable that holds a system, by the address of its name.
-type Views = SortedMap<*const u8, View>;
+type Views = BTreeMap<*const u8, View>;
 
 /// Copies a function for each combination of views in which it gets systems.
 struct Copier<'a> {

@@ -7,11 +7,10 @@
 
 use super::{DescribeError, names};
 use heardof_builtins::duration_function;
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedMap;
 use heardof_model::datum::Sort;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Pat};
 use heardof_model::standard::{RESULT, RESULT_VARIANTS};
+use std::collections::BTreeMap;
 
 /// The enums of std and of the language. The translation has replaced the names of their variants.
 const KNOWN_ENUMS: [&str; 6] = ["Bound", "Faults", "Option", "Ordering", "Progress", "Result"];
@@ -23,7 +22,7 @@ pub fn qualify(algorithm: &mut Algorithm) -> Result<(), DescribeError> {
         by_name: names::types(algorithm)?
             .into_iter()
             .map(|(name, sort)| (name.to_string(), sort.clone()))
-            .lean_collect(),
+            .collect(),
         has_results: has_results(algorithm),
     };
     qualify_durations(algorithm);
@@ -96,7 +95,7 @@ fn is_like_result<T>(name: &str, fields: &[(String, T)]) -> bool {
 
 /// The structs and enums of the algorithm.
 struct Types {
-    by_name: SortedMap<String, Sort>,
+    by_name: BTreeMap<String, Sort>,
     has_results: bool,
 }
 

@@ -8,11 +8,10 @@ use super::pool::{self, TextReader};
 use super::{DescribeError, Passage, names};
 use crate::sorts::resolution::Resolution;
 use crate::sorts::{self, MissingMember, Ty};
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::{Declarations, Member};
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Pos};
+use std::collections::{BTreeMap, BTreeSet};
 
 const DEFAULT: &str = "default";
 /// A helper whose name has this prefix says that the state has an inherent function with the name
@@ -29,7 +28,7 @@ fn is_default(e: &Expr) -> bool {
 }
 
 /// The names of the methods that a function calls.
-fn note_methods(function: &Function, names: &mut SortedSet<String>) {
+fn note_methods(function: &Function, names: &mut BTreeSet<String>) {
     let Ok(body) = &function.body else { return };
     body.walk(&mut |e| match &e.node {
         _ if is_default(e) => names.extend([DEFAULT.to_string()]),
@@ -45,7 +44,7 @@ pub fn add(
     mut reader: TextReader,
     declarations: &Declarations,
 ) -> Result<Vec<String>, DescribeError> {
-    let (named, mut methods) = (reader.functions.len(), SortedSet::new());
+    let (named, mut methods) = (reader.functions.len(), BTreeSet::new());
     algorithm
         .all_functions()
         .chain(&reader.functions)
@@ -94,10 +93,10 @@ pub fn spell_out_sequences(algorithm: &mut Algorithm) -> Result<(), DescribeErro
         };
         Expr { at, ..Expr::new(node) }
     }
-    let mut types: SortedMap<String, Sort> = names::types(algorithm)?
+    let mut types: BTreeMap<String, Sort> = names::types(algorithm)?
         .into_iter()
         .map(|(name, sort)| (name.into(), sort.clone()))
-        .lean_collect();
+        .collect();
     types.insert("Self".into(), algorithm.state.clone());
     for body in algorithm.all_functions_mut().filter_map(|function| function.body.as_mut().ok()) {
         body.walk_mut(&mut |e| {
@@ -143,7 +142,7 @@ pub fn keep_called(algorithm: &mut Algorithm, offered: &[String]) -> Result<(), 
         .filter(|f| !algorithm.functions.iter().any(|g| std::ptr::eq(*f, g)))
         .collect();
     pending.extend(algorithm.functions.iter().filter(|function| !offered.contains(&function.name)));
-    let mut unused: SortedSet<&String> = offered.iter().lean_collect();
+    let mut unused: BTreeSet<&String> = offered.iter().collect();
     while let Some(function) = pending.pop() {
         let callees = pool::callees(function, &algorithm.functions, &|e| called(&resolution, e));
         pending.extend(callees.into_iter().filter(|callee| unused.remove(&callee.name)));

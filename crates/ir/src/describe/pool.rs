@@ -3,10 +3,10 @@
 use super::names::{self, anywhere, place};
 use super::{DescribeError, Passage};
 use heardof_builtins::{Builtin, Derived};
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::ir::text::parse_functions;
 use heardof_model::ir::{Expr, ExprNode, Function};
 use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How many helpers and methods an algorithm may have.
 const MAX_FUNCTIONS: usize = 2000;
@@ -16,12 +16,12 @@ const MAX_CALL_DEPTH: usize = 64;
 pub struct TextReader {
     of: String,
     pub functions: Vec<Function>,
-    seen: SortedSet<Cow<'static, str>>,
+    seen: BTreeSet<Cow<'static, str>>,
 }
 
 impl TextReader {
     pub fn new(of: String) -> TextReader {
-        TextReader { of, functions: vec![], seen: SortedSet::new() }
+        TextReader { of, functions: vec![], seen: BTreeSet::new() }
     }
 
     /// The functions of `source`; its helpers go to the common pool, each once.
@@ -87,7 +87,7 @@ pub fn by_name(e: &Expr) -> Vec<String> {
 
 /// The functions of the pool that `f` calls.
 pub fn callees<'a>(f: &Function, pool: &'a [Function], calls: Calls<'_>) -> Vec<&'a Function> {
-    let mut names = SortedSet::new();
+    let mut names = BTreeSet::new();
     if let Ok(body) = &f.body {
         body.walk(&mut |e| names.extend(calls(e)));
     }
@@ -103,7 +103,7 @@ pub fn no_cycles(pool: &[Function], calls: Calls<'_>) -> Result<(), DescribeErro
         f: &'a Function,
         path: &mut Vec<&'a Function>,
         (pool, calls): (&'a [Function], Calls<'_>),
-        done: &mut SortedMap<&'a str, usize>,
+        done: &mut BTreeMap<&'a str, usize>,
     ) -> Result<usize, DescribeError> {
         if let Some(start) = path.iter().position(|caller| caller.name == f.name) {
             return Err(DescribeError::Cycle {
@@ -133,7 +133,7 @@ pub fn no_cycles(pool: &[Function], calls: Calls<'_>) -> Result<(), DescribeErro
         done.insert(&f.name, length);
         Ok(length)
     }
-    let mut done = SortedMap::new();
+    let mut done = BTreeMap::new();
     pool.iter().try_for_each(|f| follow(f, &mut vec![], (pool, calls), &mut done).map(|_| ()))
 }
 

@@ -8,9 +8,8 @@ use super::steps::Listing;
 use super::{of_helper, of_spec, round_number};
 use crate::components::Component;
 use crate::typed::{Effects, Function, Node, Typed};
-use heardof_lean::LeanSort;
-use heardof_lean::SortedSet;
 use heardof_model::ir::{Boundary, SpecKind, SpecText};
+use std::collections::BTreeSet;
 
 /// The body of a function as a formula.
 pub(super) fn function_body(notation: &Notation<'_>, f: &Function) -> Doc {
@@ -211,7 +210,7 @@ fn invariants(listing: &mut Listing, typed: &Typed) {
         return;
     }
     let place = |name: &String| typed.source.rounds.iter().position(|r| r.name == *name);
-    groups.lean_sort_by_key(|(rounds, _)| rounds.iter().map(place).collect::<Vec<_>>());
+    groups.sort_by_key(|(rounds, _)| rounds.iter().map(place).collect::<Vec<_>>());
     listing.line(0, text("Invariants"));
     if !always.is_empty() {
         listing.line(1, text("always:"));
@@ -267,7 +266,7 @@ fn ladder(listing: &mut Listing, typed: &Typed) {
 
 /// Helpers that are not printed where they are called.
 pub(super) fn definitions(listing: &mut Listing, typed: &Typed) {
-    let mut called = SortedSet::new();
+    let mut called = BTreeSet::new();
     for body in typed.all_functions().filter_map(|f| f.body.as_ref().ok()) {
         body.walk(&mut |e| {
             if let Node::Call(callee, _) = e.node {

@@ -8,8 +8,8 @@ use crate::typed::{
     AdapterOp, Builtin, ConsumerOp, Expr, Function, IntegerOp, NewOp, Node, SourceOp, Ty, Typed,
     ValueOp, VecOp, WordOp,
 };
-use heardof_lean::SortedMap;
 use heardof_model::ir::Op;
+use std::collections::BTreeMap;
 
 /// Through how many nested sums a factor n is distributed.
 const MAX_SUMMANDS: usize = 2;
@@ -39,7 +39,7 @@ pub(super) struct Builder<'a> {
     sources: &'a Sources,
     pub(super) graph: Graph,
     pub(super) sites: Vec<Site>,
-    points: SortedMap<Origin, Id>,
+    points: BTreeMap<Origin, Id>,
     /// For each helper: how often each of its calls is executed.
     calls: Vec<Vec<Id>>,
 }
@@ -51,7 +51,7 @@ impl<'a> Builder<'a> {
             sources,
             graph: Graph::default(),
             sites: vec![],
-            points: SortedMap::new(),
+            points: BTreeMap::new(),
             calls: vec![vec![]; typed.helpers.len()],
         };
 

@@ -11,9 +11,9 @@ use crate::typed::{
     NewOp, Node, PhaseOp, PidOp, SetOp, SourceOp, SystemOp, Ty, Type, Typed, ValueOp, VecOp,
     WordOp,
 };
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::Sort;
 use heardof_model::ir::{Op, Speaks};
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Origin {
@@ -28,7 +28,7 @@ pub(super) enum Origin {
     Result(usize),
 }
 
-pub(super) type Origins = SortedSet<Origin>;
+pub(super) type Origins = BTreeSet<Origin>;
 pub(super) type Taint = flow::Taint<Origin>;
 
 /// The data flow of a program.
@@ -39,9 +39,9 @@ pub(super) struct Sources {
     /// For each of these: the largest magnitude of its type, and what is stored in it.
     pub(super) stored: Vec<(u64, Origins)>,
     /// By the address of each calculation, range or size that can be reached.
-    pub(super) operands: SortedMap<usize, Vec<Origins>>,
+    pub(super) operands: BTreeMap<usize, Vec<Origins>>,
     /// The operator of each of these that has an unsigned result.
-    pub(super) operators: SortedMap<usize, Op>,
+    pub(super) operators: BTreeMap<usize, Op>,
     /// By the index of a helper.
     pub(super) results: Vec<Origins>,
     request: Taint,

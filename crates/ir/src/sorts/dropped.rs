@@ -8,11 +8,10 @@
 
 use super::{Inference, Inferred, instances};
 use crate::injected_bug::{Bug, injected};
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::ascription::{Ascription, Erased};
 use heardof_model::ir::{Algorithm, Expr};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The type of a literal for which the complete body gives no answer. Inference refuses arithmetic
 /// in it.
@@ -29,11 +28,8 @@ pub(crate) fn ascribe_literals(
 ) -> Inferred<()> {
     let running = unify_all(algorithm)?;
     let is_open = |e| running.resolution.ty(e).is_some_and(|ty| running.solver.is_integer(ty));
-    let open: SortedSet<Literal> = literals(algorithm)
-        .into_iter()
-        .filter(|(_, e)| is_open(e))
-        .map(|(id, _)| id)
-        .lean_collect();
+    let open: BTreeSet<Literal> =
+        literals(algorithm).into_iter().filter(|(_, e)| is_open(e)).map(|(id, _)| id).collect();
     if open.is_empty() || injected(Bug::DroppedCodeUntyped) {
         return Ok(());
     }
@@ -65,7 +61,7 @@ fn unify_all(algorithm: &Algorithm) -> Inferred<Inference<'_>> {
 fn literal_types(
     complete: &Algorithm,
     declarations: &Declarations,
-) -> Inferred<SortedMap<Literal, String>> {
+) -> Inferred<BTreeMap<Literal, String>> {
     let inference = unify_all(complete)?;
     inference.resolution.types.values().try_for_each(|ty| inference.check_size(ty))?;
     let written = |(id, e)| {
@@ -73,7 +69,7 @@ fn literal_types(
         let hidden = inference.alias_of(ty).map(str::to_string);
         Some((id, hidden.unwrap_or_else(|| inference.solver.settled(ty).to_string())))
     };
-    let types = literals(complete).into_iter().filter_map(written).lean_collect();
+    let types = literals(complete).into_iter().filter_map(written).collect();
 
     instances::check(complete, &inference.finish(), declarations)?;
     Ok(types)

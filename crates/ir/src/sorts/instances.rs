@@ -14,12 +14,11 @@ use super::typing::Signature;
 use super::written::Generics;
 use super::{Inference, Inferred, SortError, Ty, callable};
 use heardof_builtins::{Builtin, Owner};
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedMap;
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::ascription::{Ascription, Erased};
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Op, Pos};
+use std::collections::BTreeMap;
 
 /// How many instances of helpers are inferred. Their number can be exponential in the depth of the
 /// calls.
@@ -29,15 +28,15 @@ const MAX_INSTANCES: usize = 20_000;
 #[derive(Default)]
 pub(super) struct Instances<'a> {
     /// The helpers that are inferred at each call.
-    helpers: SortedMap<&'a str, &'a Function>,
+    helpers: BTreeMap<&'a str, &'a Function>,
     /// The generic types: their fields that a type argument can give an integer type, each with its
     /// written type and its sort.
-    types: SortedMap<&'static str, Vec<(String, String, Ty)>>,
+    types: BTreeMap<&'static str, Vec<(String, String, Ty)>>,
     /// The instances whose bodies are not inferred yet.
     waiting: Vec<(&'a Function, Signature)>,
     /// The unknown of each alias, by the address of its name. An alias is the same type in all
     /// instances.
-    aliases: SortedMap<*const u8, Ty>,
+    aliases: BTreeMap<*const u8, Ty>,
     /// Each arithmetic operation: its first operand with the type, the function and the place.
     arithmetic: Vec<(&'a Expr, Ty, String, Pos)>,
     is_active: bool,
@@ -110,9 +109,9 @@ fn contains_integer(sort: &Sort) -> bool {
 }
 
 fn generic_types(
-    structs: &SortedMap<String, Sort>,
+    structs: &BTreeMap<String, Sort>,
     declarations: &Declarations,
-) -> SortedMap<&'static str, Vec<(String, String, Ty)>> {
+) -> BTreeMap<&'static str, Vec<(String, String, Ty)>> {
     let one = |sort: &Sort| {
         let Ty::Named(name) = Ty::of(sort) else { return None };
         let generic = declarations.generic_fields.get(name)?;
@@ -124,7 +123,7 @@ fn generic_types(
             .collect();
         (!open.is_empty()).then_some((name, open))
     };
-    structs.values().filter_map(one).lean_collect()
+    structs.values().filter_map(one).collect()
 }
 
 impl<'a> Inference<'a> {
@@ -240,7 +239,7 @@ impl<'a> Inference<'a> {
         let ty = Ty::of(sort);
         let Ty::Named(name) = ty else { return ty };
         let Some(generic) = self.instances.types.get(name) else { return ty };
-        let mut unknowns = SortedMap::new();
+        let mut unknowns = BTreeMap::new();
         let field = |(name, written, declared): &(String, String, Ty)| OpenField {
             name: name.clone(),
             ty: unknowns.entry(written.clone()).or_insert_with(|| self.solver.fresh()).clone(),

@@ -3,7 +3,6 @@
 
 use super::{Arg, Inference, Inferred, SortError, Ty};
 use heardof_builtins::{Builtin, Derived, DerivedOwner, Owner};
-use heardof_lean::LeanSort;
 use heardof_model::ir::{Expr, Op};
 
 /// What is done with a value.
@@ -166,7 +165,7 @@ impl<'a> Inference<'a> {
             _ => None,
         };
         let mut candidates: Vec<(Ty, Ty)> = self.pending.iter().filter_map(assumed).collect();
-        candidates.lean_sort_by_key(|(_, ty)| *ty != Ty::System);
+        candidates.sort_by_key(|(_, ty)| *ty != Ty::System);
         candidates.first().is_some_and(|(receiver, ty)| self.solver.unify(receiver, ty))
     }
 

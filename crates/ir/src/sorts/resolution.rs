@@ -3,9 +3,9 @@
 use super::MissingMember;
 use super::Ty;
 use heardof_builtins::{Builtin, Derived, Effects};
-use heardof_lean::SortedMap;
 use heardof_model::datum::Sort;
 use heardof_model::ir::{Expr, ExprNode, Function, Lambda};
+use std::collections::BTreeMap;
 
 /// What a call refers to.
 #[derive(Clone, Copy)]
@@ -22,18 +22,18 @@ pub(crate) type Binder = *const u8;
 /// valid.
 #[derive(Default)]
 pub struct Resolution<'a> {
-    pub(super) types: SortedMap<*const Expr, Ty>,
+    pub(super) types: BTreeMap<*const Expr, Ty>,
     /// What each written type stands for, by the argument of its ascription.
-    pub(super) ascribed: SortedMap<*const Expr, Ty>,
-    pub(super) closures: SortedMap<*const Lambda, Vec<Ty>>,
-    pub(crate) callees: SortedMap<*const Expr, Callee<'a>>,
-    pub(crate) uses: SortedMap<*const Expr, Binder>,
-    pub(crate) binders: SortedMap<Binder, Ty>,
+    pub(super) ascribed: BTreeMap<*const Expr, Ty>,
+    pub(super) closures: BTreeMap<*const Lambda, Vec<Ty>>,
+    pub(crate) callees: BTreeMap<*const Expr, Callee<'a>>,
+    pub(crate) uses: BTreeMap<*const Expr, Binder>,
+    pub(crate) binders: BTreeMap<Binder, Ty>,
     /// For a binder in a later alternative of an or-pattern, that of the first alternative.
-    pub(crate) alternatives: SortedMap<Binder, Binder>,
+    pub(crate) alternatives: BTreeMap<Binder, Binder>,
     /// For each helper, the positions of its `&mut` parameters.
-    pub(crate) changing: SortedMap<&'a str, Vec<usize>>,
-    pub(crate) structs: SortedMap<String, Sort>,
+    pub(crate) changing: BTreeMap<&'a str, Vec<usize>>,
+    pub(crate) structs: BTreeMap<String, Sort>,
     pub(crate) ordered: Vec<Sort>,
     /// The types of the numbers in expressions and patterns.
     pub(crate) literals: Vec<Ty>,

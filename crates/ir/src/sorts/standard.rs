@@ -6,15 +6,15 @@
 use super::ty::DURATION;
 use super::{Demand, Inference, Inferred, SortError, Ty};
 use heardof_builtins::TIME;
-use heardof_lean::SortedMap;
 use heardof_model::Sort;
 use heardof_model::ir::ascription::Erased;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Op};
 use heardof_model::standard::{RESULT, RESULT_VARIANTS};
+use std::collections::BTreeMap;
 
 /// The index of the variant, if `path` is `Ok` or `Err` of std. An enum of the algorithm that is
 /// called `Result` hides that name.
-pub(crate) fn result_variant(path: &str, types: &SortedMap<String, Sort>) -> Option<usize> {
+pub(crate) fn result_variant(path: &str, types: &BTreeMap<String, Sort>) -> Option<usize> {
     let (owner, variant) = path.split_once("::")?;
     let is_standard = owner == RESULT || owner == "Result" && !types.contains_key(owner);
     RESULT_VARIANTS.iter().position(|name| *name == variant).filter(|_| is_standard)

@@ -1,9 +1,9 @@
 //! Sorts with unknowns, and unification.
 
-use heardof_lean::SortedMap;
 use heardof_model::collections::{BTREE, POSITION};
 use heardof_model::datum::Sort;
 use heardof_model::standard::{DURATION_FIELDS, RESULT};
+use std::collections::BTreeMap;
 use std::fmt;
 
 /// A sort during inference: [`Sort`], plus unknowns, plus what only texts have (contexts,
@@ -79,7 +79,7 @@ impl Ty {
 
     /// The sort, if it is a type of values. An unknown that remains after inference has no values,
     /// and becomes `()`.
-    pub(crate) fn sort(&self, structs: &SortedMap<String, Sort>) -> Option<Sort> {
+    pub(crate) fn sort(&self, structs: &BTreeMap<String, Sort>) -> Option<Sort> {
         let boxed = |t: &Ty| t.sort(structs).map(Box::new);
         Some(match self {
             _ if let Some(contents) = self.as_btree() => Sort::btree(contents.sort(structs)?),
@@ -282,7 +282,7 @@ pub(super) struct Solver {
     /// Unknowns that are numbers: `i32` unless something says otherwise, as in Rust.
     numbers: Vec<bool>,
     /// Unknowns that are instances of a generic type.
-    open: SortedMap<usize, Open>,
+    open: BTreeMap<usize, Open>,
 }
 
 impl Solver {
@@ -433,7 +433,7 @@ impl Solver {
     }
 
     /// The sort, if it is fully known and a sort of values.
-    pub(super) fn sort(&self, ty: &Ty, structs: &SortedMap<String, Sort>) -> Option<Sort> {
+    pub(super) fn sort(&self, ty: &Ty, structs: &BTreeMap<String, Sort>) -> Option<Sort> {
         Some(self.settled(ty)).filter(|ty| !ty.has_unknowns())?.sort(structs)
     }
 }

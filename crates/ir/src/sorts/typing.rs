@@ -14,7 +14,6 @@ use super::ty::{DURATION, Solver};
 use super::{
     Callee, Demand, Inference, Inferred, MissingMember, SortError, Ty, collect, exhaustive,
 };
-use heardof_lean::{LeanCollect, SortedMap};
 use heardof_model::datum::Sort;
 use heardof_model::ir::{Arm, Expr, ExprNode, Function, Pat, Pos};
 use std::collections::BTreeMap;
@@ -37,7 +36,7 @@ impl Signature {
             return self;
         }
         let unknowns: BTreeMap<&str, Ty> =
-            self.generics.iter().map(|name| (name.as_str(), solver.fresh())).lean_collect();
+            self.generics.iter().map(|name| (name.as_str(), solver.fresh())).collect();
         let with = |ty: &Ty| ty.with(&|name| unknowns.get(name).cloned());
         Signature {
             params: self.params.iter().map(with).collect(),
@@ -116,7 +115,7 @@ fn infer<'a>(
     result: Ty,
     written: &Written,
 ) -> (Inference<'a>, Inferred<()>) {
-    let mut structs = SortedMap::new();
+    let mut structs = BTreeMap::new();
     let around = [&written.state, &written.parameters, &written.request];
     around.into_iter().chain(&written.types).for_each(|sort| collect(sort, &mut structs));
     let mut inference =

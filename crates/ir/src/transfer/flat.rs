@@ -12,7 +12,6 @@ use super::patterns::{self, Scope, and, option_of, select};
 use crate::typed::{
     Arm, Constructor, Effects, Expr, Function, Lambda, Node, Pattern, Typed, Variable, VecOp,
 };
-use heardof_lean::LeanCollect;
 use heardof_model::ir::Op;
 
 /// The most nodes of a flat formula. Substitution can double the size at each `let` or call.
@@ -93,7 +92,7 @@ impl Flattener<'_> {
             Node::Call(callee, args) => {
                 let function = self.typed.function(*callee);
                 let values = self.all(args, scope)?;
-                let arguments = function.params.iter().cloned().zip(values.clone()).lean_collect();
+                let arguments = function.params.iter().cloned().zip(values.clone()).collect();
                 return Ok(after(values, self.body(function, &arguments)?));
             }
             Node::Block(items) => return self.block(e, items, scope),

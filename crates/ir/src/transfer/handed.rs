@@ -15,23 +15,22 @@ use super::{Look, Read, Reading, applied, flat};
 use crate::typed::{
     Builtin, Expr, FunctionOp, Node, OptionOp, SetOp, Spec, SystemOp, Typed, Variable,
 };
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedSet;
 use heardof_model::ir::{Boundary, Op, Sort, Speaks, SpecKind};
+use std::collections::BTreeSet;
 
 /// The outputs that are handed on.
-pub(super) fn forwarded(typed: &Typed) -> SortedSet<&'static str> {
+pub(super) fn forwarded(typed: &Typed) -> BTreeSet<&'static str> {
     let outputs = || typed.source.fields.iter().filter(|f| f.output);
     // Nothing is handed on before every output is there.
     if !typed.source.transferable || !outputs().all(|f| matches!(f.sort, Sort::Option(_))) {
-        return SortedSet::new();
+        return BTreeSet::new();
     }
-    outputs().map(|f| f.name).lean_collect()
+    outputs().map(|f| f.name).collect()
 }
 
 /// The outputs that are handed on although no claim of the text says that they are the same for
 /// all.
-pub(super) fn unequal(typed: &Typed) -> SortedSet<&'static str> {
+pub(super) fn unequal(typed: &Typed) -> BTreeSet<&'static str> {
     let outputs = forwarded(typed);
     let always = |s: &&Spec| {
         s.speaks == Speaks::State
@@ -47,7 +46,7 @@ pub(super) fn unequal(typed: &Typed) -> SortedSet<&'static str> {
         .iter()
         .filter(|output| !bodies.iter().any(|body| equal(body, output, &outputs)))
         .copied()
-        .lean_collect()
+        .collect()
 }
 
 /// Those of them that a claim relies on: it may be false once processes are told the outputs of
@@ -56,8 +55,8 @@ pub(super) fn relied_on<'e>(
     reading: &Reading<'_>,
     spec: &Spec,
     body: &'e Expr,
-) -> SortedSet<&'e str> {
-    let mut read = SortedSet::new();
+) -> BTreeSet<&'e str> {
+    let mut read = BTreeSet::new();
     reading.looks(body, &mut |look| match look {
         Look::Field(Read { field, .. }) | Look::Constant(Read { field, .. })
             if reading.unequal.contains(field) =>
@@ -118,7 +117,7 @@ fn is_asked_for_outputs(reading: &Reading<'_>, e: &Expr, i: &Variable) -> bool {
 }
 
 /// Whether a formula over one system says that no two processes have different values of `output`.
-fn equal(e: &Expr, output: &str, outputs: &SortedSet<&'static str>) -> bool {
+fn equal(e: &Expr, output: &str, outputs: &BTreeSet<&'static str>) -> bool {
     match &e.node {
         Node::Op(Op::And, a, b) => equal(a, output, outputs) || equal(b, output, outputs),
         // At most one value is there.
@@ -142,7 +141,7 @@ pub(super) fn equal_of_two(
     e: &Expr,
     [i, j]: [&Variable; 2],
     output: &str,
-    outputs: &SortedSet<&'static str>,
+    outputs: &BTreeSet<&'static str>,
 ) -> bool {
     if let Node::Op(Op::And, a, b) = &e.node {
         return equal_of_two(a, [i, j], output, outputs)

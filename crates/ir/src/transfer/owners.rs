@@ -13,16 +13,16 @@ use super::handed::{equal_of_two, is_output};
 use super::trend::of_formula;
 use super::{Read, Reading, applied, set_once};
 use crate::typed::{Builtin, Expr, Node, OptionOp, Spec, SystemOp, Variable};
-use heardof_lean::SortedSet;
 use heardof_model::ir::{Op, Speaks};
+use std::collections::BTreeSet;
 
 /// The outputs that a claim reads, unless it stays true when they are equal and handed on.
 pub(super) fn relied_on<'e>(
     reading: &Reading<'_>,
     spec: &Spec,
     body: &'e Expr,
-) -> SortedSet<&'e str> {
-    let mut read = SortedSet::new();
+) -> BTreeSet<&'e str> {
+    let mut read = BTreeSet::new();
     body.walk(&mut |e| {
         read.extend(
             Read::of(e).map(|read| read.field).filter(|field| reading.forwarded.contains(field)),
@@ -41,7 +41,7 @@ pub(super) fn relied_on<'e>(
         uniform: vec![],
     };
     if read.is_empty() || (changes_at_once && scope.keeps(body, true)) {
-        SortedSet::new()
+        BTreeSet::new()
     } else {
         read
     }

@@ -4,11 +4,11 @@
 //! `!(a.is_some() && b.is_some()) || a.Some.0 == b.Some.0`. A projection occurs only behind its test.
 
 use crate::typed::{Constructor, Expr, Member, Node, OptionOp, Pattern, Ty, Typed, Variable};
-use heardof_lean::SortedMap;
 use heardof_model::ir::{Op, Pos, Sort};
+use std::collections::BTreeMap;
 
 /// What the variables in scope stand for.
-pub(super) type Scope = SortedMap<Variable, Expr>;
+pub(super) type Scope = BTreeMap<Variable, Expr>;
 
 /// The name of the projection of an option.
 const PAYLOAD: &str = "Some.0";

@@ -7,17 +7,16 @@
 use super::{
     Bound, Builtin, Constructor, Effects, Expr, Function, Node, Parameter, Pattern, Ty, Type, Typed,
 };
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::Sort;
 use heardof_model::ir::Op;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The origins of a value: of all of it, and in addition of each field. An option or a collection
 /// has the taint of its contents, and a map that of a pair.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Taint<O> {
-    pub(crate) whole: SortedSet<O>,
-    pub(crate) parts: SortedMap<usize, Taint<O>>,
+    pub(crate) whole: BTreeSet<O>,
+    pub(crate) parts: BTreeMap<usize, Taint<O>>,
 }
 
 /// What one analysis knows about numbers.
@@ -64,20 +63,20 @@ pub(crate) struct Flow<'a, R: Rules> {
 }
 
 /// The result of each call that was analysed.
-type Results<O, C> = SortedMap<Call<O, C>, Taint<O>>;
+type Results<O, C> = BTreeMap<Call<O, C>, Taint<O>>;
 
 /// The index of a helper, its arguments and their context.
 type Call<O, C> = (usize, Vec<Taint<O>>, C);
 
 /// The variables of a function, by id.
-type Variables<O> = SortedMap<u32, Taint<O>>;
+type Variables<O> = BTreeMap<u32, Taint<O>>;
 
 /// The taints of the type variables of a signature.
 struct Instance<O>([Taint<O>; 3]);
 
 impl<O> Default for Taint<O> {
     fn default() -> Self {
-        Taint { whole: SortedSet::new(), parts: SortedMap::new() }
+        Taint { whole: BTreeSet::new(), parts: BTreeMap::new() }
     }
 }
 
@@ -96,16 +95,16 @@ impl<O: Clone + Ord> Taint<O> {
     }
 
     pub(crate) fn of(origin: O) -> Self {
-        Taint::flat(SortedSet::from([origin]))
+        Taint::flat(BTreeSet::from([origin]))
     }
 
-    pub(crate) fn flat(whole: SortedSet<O>) -> Self {
-        Taint { whole, parts: SortedMap::new() }
+    pub(crate) fn flat(whole: BTreeSet<O>) -> Self {
+        Taint { whole, parts: BTreeMap::new() }
     }
 
     pub(crate) fn record(parts: impl IntoIterator<Item = (usize, Self)>) -> Self {
         let parts = parts.into_iter().filter(|(_, part)| !part.is_empty());
-        Taint { whole: SortedSet::new(), parts: parts.lean_collect() }
+        Taint { whole: BTreeSet::new(), parts: parts.collect() }
     }
 
     /// A value of `sort`. `origin` is called for each place of a number in it.
@@ -137,8 +136,8 @@ impl<O: Clone + Ord> Taint<O> {
     }
 
     /// The origins of all parts.
-    pub(crate) fn all(&self) -> SortedSet<O> {
-        self.whole.iter().cloned().chain(self.parts.values().flat_map(Taint::all)).lean_collect()
+    pub(crate) fn all(&self) -> BTreeSet<O> {
+        self.whole.iter().cloned().chain(self.parts.values().flat_map(Taint::all)).collect()
     }
 
     pub(crate) fn join(&mut self, other: &Self) {
@@ -156,7 +155,7 @@ impl<O: Clone + Ord> Taint<O> {
 
 impl<'a, R: Rules> Flow<'a, R> {
     pub(crate) fn new(typed: &'a Typed, rules: R) -> Self {
-        Flow { typed, rules, calls: SortedMap::new(), is_repeated: false }
+        Flow { typed, rules, calls: BTreeMap::new(), is_repeated: false }
     }
 
     /// Analyses helpers anew, because the [state](Rules::state) has changed.
@@ -165,9 +164,9 @@ impl<'a, R: Rules> Flow<'a, R> {
     }
 
     /// The origins of all results of the helper with this index.
-    pub(crate) fn results_of(&self, helper: usize) -> SortedSet<R::Origin> {
+    pub(crate) fn results_of(&self, helper: usize) -> BTreeSet<R::Origin> {
         let calls = self.calls.iter().filter(|((index, ..), _)| *index == helper);
-        calls.flat_map(|(_, result)| result.all()).lean_collect()
+        calls.flat_map(|(_, result)| result.all()).collect()
     }
 
     /// The result of a function, and its first parameter afterwards.
@@ -181,7 +180,7 @@ impl<'a, R: Rules> Flow<'a, R> {
             return [any.clone(), any];
         };
         let mut variables: Variables<R::Origin> =
-            function.params.iter().map(|param| param.id).zip(arguments).lean_collect();
+            function.params.iter().map(|param| param.id).zip(arguments).collect();
 
         let was_repeated = std::mem::replace(&mut self.is_repeated, !R::IS_PRECISE);
         let result = loop {

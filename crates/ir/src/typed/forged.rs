@@ -14,16 +14,15 @@ use super::{
     AdapterOp, Builtin, Constructor, ConsumerOp, Effects, Expr, FunctionOp, MailboxOp, NewOp, Node,
     Pattern, PhaseOp, SourceOp, Type, Typed, WordOp,
 };
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::Sort;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The temporary variable that takes the argument of `Vec::with_capacity`.
 pub(crate) const CAPACITY: &str = "capacity";
 
 /// The numbers of one sort in the messages of one round, by its index.
 type Origin = (usize, Sort);
-type Origins = SortedSet<Origin>;
+type Origins = BTreeSet<Origin>;
 
 /// Which parts of a value may be forged.
 pub type Taint = flow::Taint<Origin>;
@@ -34,15 +33,15 @@ pub type Taint = flow::Taint<Origin>;
 pub struct ForgedNumbers {
     pub(crate) state: Taint,
     /// By the address of an expression: whether its first and its last operand may be forged.
-    pub(crate) calculations: SortedMap<usize, [bool; 2]>,
+    pub(crate) calculations: BTreeMap<usize, [bool; 2]>,
     /// The origins that a process calculates with.
     calculated: Origins,
     /// The origins that may decide the length of a range or of a new `Vec`.
     lengths: Origins,
     /// The addresses of the ranges, repetitions and capacities whose size may be forged.
-    pub(crate) sizes: SortedSet<usize>,
+    pub(crate) sizes: BTreeSet<usize>,
     /// The indices of the helpers that may return a forged number.
-    pub(crate) results: SortedSet<usize>,
+    pub(crate) results: BTreeSet<usize>,
 }
 
 impl ForgedNumbers {
@@ -178,7 +177,7 @@ impl Rules for Analysis {
 
     /// It may return any of its arguments.
     fn native(&self, arguments: &[Taint]) -> Taint {
-        Taint::flat(arguments.iter().flat_map(Taint::all).lean_collect())
+        Taint::flat(arguments.iter().flat_map(Taint::all).collect())
     }
 
     fn capacity(&mut self, e: &Expr, items: &Taint) {
@@ -187,7 +186,7 @@ impl Rules for Analysis {
 
     fn calculation(&mut self, e: &Expr, operands: &[Taint]) -> Taint {
         let origins: Origins =
-            operands.iter().flat_map(Taint::all).chain(self.repeats.iter().cloned()).lean_collect();
+            operands.iter().flat_map(Taint::all).chain(self.repeats.iter().cloned()).collect();
         if !origins.is_empty() {
             let is_forged = |operand: Option<&Taint>| {
                 !self.repeats.is_empty() || operand.is_some_and(|taint| !taint.is_empty())
@@ -201,7 +200,7 @@ impl Rules for Analysis {
     }
 
     fn result(&mut self, e: &Expr, op: Builtin, operands: &[Taint]) -> Option<Taint> {
-        let all = || operands.iter().flat_map(Taint::all).lean_collect::<Origins>();
+        let all = || operands.iter().flat_map(Taint::all).collect::<Origins>();
         match op {
             Builtin::Word(WordOp::CountOnes) => None,
             Builtin::Word(_) | Builtin::Integer(_) | Builtin::Consumer(ConsumerOp::Sum) => {

@@ -11,10 +11,9 @@
 use super::forged::ForgedNumbers;
 use super::total::Totality;
 use super::{Builtin, Constructor, Effects, Expr, Function, Lambda, Node, Pattern, Ty, Typed};
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedMap;
 use heardof_model::ir::local::RESTART;
 use heardof_model::ir::{Op, Pos};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::rc::Rc;
 
@@ -149,7 +148,7 @@ pub(crate) fn inert_among(
 /// Ghost fields by index, each with the first place that reads it; the default position until it is
 /// read.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-struct Sources(SortedMap<usize, Pos>);
+struct Sources(BTreeMap<usize, Pos>);
 
 impl Sources {
     fn union(mut self, other: &Sources) -> Sources {
@@ -171,7 +170,7 @@ impl Sources {
 struct Value {
     whole: Sources,
     /// By the index of the field. A part that is missing depends on nothing more.
-    parts: Rc<SortedMap<usize, Value>>,
+    parts: Rc<BTreeMap<usize, Value>>,
 }
 
 impl Value {
@@ -182,7 +181,7 @@ impl Value {
     /// Each ghost field depends on itself.
     fn of_state(typed: &Typed) -> Value {
         let ghosts = typed.source.fields.iter().enumerate().filter(|(_, field)| field.ghost);
-        let own = |k| Value::of(Sources([(k, Pos::default())].into_iter().lean_collect()));
+        let own = |k| Value::of(Sources([(k, Pos::default())].into_iter().collect()));
         Value::record(ghosts.map(|(k, _)| (k, own(k))))
     }
 
@@ -190,7 +189,7 @@ impl Value {
         Value {
             whole: Sources::default(),
             parts: Rc::new(
-                parts.into_iter().filter(|(_, part)| *part != Value::default()).lean_collect(),
+                parts.into_iter().filter(|(_, part)| *part != Value::default()).collect(),
             ),
         }
     }
@@ -209,7 +208,7 @@ impl Value {
 
     /// A value that may be either of the two.
     fn join(&self, other: &Value) -> Value {
-        let mut parts = SortedMap::clone(&self.parts);
+        let mut parts = BTreeMap::clone(&self.parts);
         for (index, part) in other.parts.iter() {
             parts
                 .entry(*index)
@@ -231,12 +230,12 @@ impl Value {
 }
 
 /// The variables of a function, by id.
-type Variables = SortedMap<u32, Value>;
+type Variables = BTreeMap<u32, Value>;
 
 struct Analysis<'a> {
     typed: &'a Typed,
     /// The results of helpers, by index and arguments.
-    calls: SortedMap<(usize, Vec<Value>), Value>,
+    calls: BTreeMap<(usize, Vec<Value>), Value>,
     /// `None` if panics do not matter.
     totality: Option<Totality>,
     /// What decides whether the functions so far panic.
@@ -245,7 +244,7 @@ struct Analysis<'a> {
 
 impl<'a> Analysis<'a> {
     fn new(typed: &'a Typed) -> Self {
-        Analysis { typed, calls: SortedMap::new(), totality: None, panics: Sources::default() }
+        Analysis { typed, calls: BTreeMap::new(), totality: None, panics: Sources::default() }
     }
 
     /// Whether the node itself panics for some operands.
@@ -458,7 +457,7 @@ impl<'a> Analysis<'a> {
             return known.clone();
         }
         let mut variables =
-            function.params.iter().map(|param| param.id).zip(key.1.iter().cloned()).lean_collect();
+            function.params.iter().map(|param| param.id).zip(key.1.iter().cloned()).collect();
         let result = self.eval(body, &mut variables, &Sources::default());
         self.calls.insert(key, result.clone());
         result

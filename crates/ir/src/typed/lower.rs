@@ -10,11 +10,10 @@ use crate::sorts::ordering::REVERSE;
 use crate::sorts::resolution::{self, Binder};
 use crate::sorts::standard::result_variant;
 use crate::sorts::{SortError, callable};
-use heardof_lean::{LeanCollect, LeanSort};
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::Sort;
 use heardof_model::ir::reserved::{self, LoopSyntax};
 use heardof_model::ir::{self, ExprNode, Pat, Pos};
+use std::collections::{BTreeMap, BTreeSet};
 
 type Lowered<T> = Result<T, SortError>;
 
@@ -36,13 +35,13 @@ struct Lowering<'a> {
     source: &'a ir::Algorithm,
     resolution: &'a Resolution<'a>,
     callable: Vec<&'a ir::Function>,
-    by_name: SortedMap<&'a str, usize>,
+    by_name: BTreeMap<&'a str, usize>,
     helpers: Vec<Helper>,
-    variables: SortedMap<Binder, Variable>,
+    variables: BTreeMap<Binder, Variable>,
     /// The variables that are assigned as a whole.
-    assigned: SortedSet<Binder>,
+    assigned: BTreeSet<Binder>,
     /// Those, and the variables of which a part changes.
-    changed: SortedSet<Binder>,
+    changed: BTreeSet<Binder>,
     builder: Builder,
     function: &'a str,
     at: Pos,
@@ -54,7 +53,7 @@ pub(super) fn algorithm<'a>(
     source: &'a ir::Algorithm,
     resolution: &'a Resolution<'a>,
 ) -> Lowered<Typed> {
-    let (mut assigned, mut changed) = (SortedSet::new(), SortedSet::new());
+    let (mut assigned, mut changed) = (BTreeSet::new(), BTreeSet::new());
     let mut numbers = resolution.literals.clone();
     for body in source.all_functions().filter_map(|f| f.body.as_ref().ok()) {
         body.walk(&mut |e| {
@@ -75,10 +74,10 @@ pub(super) fn algorithm<'a>(
     let mut this = Lowering {
         source,
         resolution,
-        by_name: callable.iter().enumerate().map(|(k, f)| (f.name.as_str(), k)).lean_collect(),
+        by_name: callable.iter().enumerate().map(|(k, f)| (f.name.as_str(), k)).collect(),
         helpers: callable.iter().map(|_| Helper::Waiting).collect(),
         callable,
-        variables: SortedMap::new(),
+        variables: BTreeMap::new(),
         assigned,
         changed,
         builder: Builder::default(),
@@ -125,8 +124,8 @@ pub(super) fn algorithm<'a>(
         rounds,
         helpers,
         specs,
-        ordered: ordered.lean_collect::<SortedSet<Sort>>().into_iter().collect(),
-        numbers: numbers.iter().filter_map(|ty| resolution.sort(ty)).lean_collect(),
+        ordered: ordered.collect::<BTreeSet<Sort>>().into_iter().collect(),
+        numbers: numbers.iter().filter_map(|ty| resolution.sort(ty)).collect(),
         structs: resolution.structs.clone(),
         forwarding_terminates: Default::default(),
     })
@@ -216,7 +215,7 @@ impl<'a> Lowering<'a> {
             self.changed.iter().filter(is_changed_parameter).copied().collect();
         let mut originals: Vec<(Variable, Binder)> =
             binders.into_iter().map(|binder| (self.variables[&binder].clone(), binder)).collect();
-        originals.lean_sort();
+        originals.sort();
         let mut statements = vec![];
         for (original, binder) in &originals {
             let copy = self.builder.variable(&original.name);

@@ -39,11 +39,11 @@ use crate::state::fault::{StateFault, StorageStep};
 use crate::state::group;
 use crate::state::stamp;
 use deployment::Dealings;
-use heardof_lean::{SortedMap, SortedSet};
 use restart::Records;
 use std::any::type_name;
 use std::borrow::Cow;
 use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -71,7 +71,7 @@ pub(crate) struct Machine<S: Replicated, R = SharedRequests<S>> {
     previous_time: u64,
     previewed: Previewed,
     /// The indices that a recovery leaves out, and whether a command had each.
-    skips: SortedMap<u64, bool>,
+    skips: BTreeMap<u64, bool>,
     /// Both are `None` without a data directory.
     aborted: Option<Aborted>,
     records: Option<Records>,
@@ -82,7 +82,7 @@ pub(crate) struct Machine<S: Replicated, R = SharedRequests<S>> {
     /// It executes the commands in its journals.
     is_replaying: bool,
     /// The indices of the commands that no run has answered, by the word of the operator.
-    unanswered: SortedSet<u64>,
+    unanswered: BTreeSet<u64>,
     founding: Founding,
     activity: Arc<Activity>,
     has_voided: bool,
@@ -143,7 +143,7 @@ impl<S: Replicated> Machine<S> {
             has_clock_moved: false,
             previous_time: 0,
             previewed: Previewed::default(),
-            skips: SortedMap::new(),
+            skips: BTreeMap::new(),
             aborted,
             records: notes.as_ref().map(|notes| Records::open(notes, id)),
             lineage: Lineage::new(program),

@@ -7,7 +7,7 @@ use crate::program_id::ProgramId;
 use crate::remedies::ACCEPT_CHANGED_RESULTS;
 use crate::state::command::CommandId;
 use crate::state::fault::StateFault;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// How many names of dropped fields are reported.
 const MAX_DROPPED: usize = 256;
@@ -15,13 +15,13 @@ const MAX_DROPPED: usize = 256;
 pub(super) struct Warnings {
     events: EventSink,
     /// The unknown empty fields that were reported.
-    dropped: SortedSet<String>,
+    dropped: BTreeSet<String>,
     has_reported_answers: bool,
 }
 
 impl Warnings {
     pub(super) fn new(events: EventSink) -> Warnings {
-        Warnings { events, dropped: SortedSet::new(), has_reported_answers: false }
+        Warnings { events, dropped: BTreeSet::new(), has_reported_answers: false }
     }
 
     pub(super) fn unknown_field(&mut self, field: &str) {

@@ -14,9 +14,9 @@ use crate::Member;
 use crate::platform::fs::FileSystem;
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
-use heardof_lean::SortedMap;
 use heardof_net::{Address, Endpoint, NetError};
 use heardof_node::storage::Owner;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
@@ -152,7 +152,7 @@ pub(crate) fn holder(identity: SocketAddr) -> String {
 /// The locations that do not follow from the members.
 #[derive(Default)]
 pub(crate) struct Directory {
-    known: SortedMap<SocketAddr, Location>,
+    known: BTreeMap<SocketAddr, Location>,
     given: Vec<Location>,
     /// The client address that this replica was told to join.
     contact: Option<Address>,

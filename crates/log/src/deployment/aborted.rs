@@ -18,8 +18,7 @@ use crate::activity::{Cause, PanicHook, Unfinished};
 use crate::note::Note;
 use crate::platform::fs::FileSystem;
 use crate::state::command::CommandId;
-use heardof_lean::SortedMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -35,7 +34,7 @@ const MAX_LATER_RUNS: usize = 64;
 pub(crate) struct Aborted {
     note: Note,
     /// By index.
-    commands: SortedMap<u64, Abort>,
+    commands: BTreeMap<u64, Abort>,
     /// The incarnation of this run.
     run: u64,
     pub(crate) hook: Arc<PanicHook>,
@@ -151,7 +150,7 @@ impl Aborted {
     }
 }
 
-fn parse(body: &[u8]) -> Option<SortedMap<u64, Abort>> {
+fn parse(body: &[u8]) -> Option<BTreeMap<u64, Abort>> {
     let entry = |line: &str| {
         let plan = if line.starts_with(RETRY) { Plan::Retry } else { Plan::LeaveOut };
         let mut words = line.trim_start_matches(RETRY).split(' ');

@@ -26,8 +26,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::programs::{Attestation, Rank};
 use crate::program_id::ProgramId;
 use crate::state::command::CommandId;
-use heardof_lean::SortedMap;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use term::Provenance;
 
 /// A replica with more unconfirmed commands takes a copy of the state instead.
@@ -88,7 +87,7 @@ pub(crate) struct Lineage {
     base: u64,
     unconfirmed: VecDeque<Step>,
     /// For each proposer, its first command that was executed without a step.
-    unrecorded: SortedMap<u64, u64>,
+    unrecorded: BTreeMap<u64, u64>,
     /// How many commands another program has executed since the last attestation.
     unchecked: u64,
     /// An attestation for a position that this replica has not reached.
@@ -107,7 +106,7 @@ impl Lineage {
             executed_before: u64::MAX,
             base: 0,
             unconfirmed: VecDeque::new(),
-            unrecorded: SortedMap::new(),
+            unrecorded: BTreeMap::new(),
             unchecked: 0,
             ahead: None,
             reached: None,

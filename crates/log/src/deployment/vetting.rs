@@ -7,7 +7,6 @@
 use crate::machine::programs::{Peer, Query};
 use crate::message::MAX_MESSAGE_BYTES;
 use crate::program_id::ProgramId;
-use heardof_lean::SortedSet;
 use std::collections::BTreeSet;
 
 /// A longer command fits into no message, and gets no trial.
@@ -18,7 +17,7 @@ const MAX_WORDS: usize = 1 << 16;
 const SURVEY_TIMEOUT: u64 = 1000;
 
 /// The words of an encoded command.
-pub(crate) type Words = fn(&[u8]) -> SortedSet<u64>;
+pub(crate) type Words = fn(&[u8]) -> BTreeSet<u64>;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Ruling {
@@ -42,7 +41,7 @@ pub(crate) struct Vetting {
 struct Trial {
     program: ProgramId,
     command: Vec<u8>,
-    words: SortedSet<u64>,
+    words: BTreeSet<u64>,
     stage: Stage,
 }
 

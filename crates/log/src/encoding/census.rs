@@ -8,7 +8,7 @@
 use super::encoder::{self, Encoder, Sink};
 use super::error::DecodeError;
 use super::wire::{Head, Length};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::mem;
 
 /// Counts items by field name. Its memory is proportional to the number of distinct names.
@@ -19,7 +19,7 @@ pub(super) struct Census<'a> {
     /// 1 for the stored items, and -1 for those of the decoded value.
     sign: i64,
     /// Indices into `tallies`.
-    names: SortedMap<Box<[u8]>, usize>,
+    names: BTreeMap<Box<[u8]>, usize>,
     /// The first tally is for the items outside of all fields.
     tallies: Vec<Tally>,
     current: Container,
@@ -75,7 +75,7 @@ struct Container {
 
 impl<'a> Census<'a> {
     pub(super) fn new(retired: &'a [&'a str]) -> Self {
-        let (names, tallies) = (SortedMap::new(), vec![Tally::default()]);
+        let (names, tallies) = (BTreeMap::new(), vec![Tally::default()]);
         Census {
             is_buffering: false,
             retired,

@@ -3,7 +3,7 @@
 //! For example, `Account { sum: 5 }` and `Account { sum: 5, limit: 100 }` have different digests,
 //! but their layouts are not comparable, so neither replica has diverged.
 
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
@@ -17,7 +17,7 @@ const DIGITS: usize = 10;
 
 /// Whether a field was non-empty anywhere, by the hashes of its struct's path and of its name.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Layout(SortedMap<(u32, u16), bool>);
+pub(crate) struct Layout(BTreeMap<(u32, u16), bool>);
 
 impl Layout {
     pub(crate) fn add(&mut self, path: u64, name: u64, is_used: bool) {

@@ -6,7 +6,6 @@ use super::{LIVES, MARK, ROUNDS, STANDING, StoredRounds, read_vote};
 use crate::batch::Batch;
 use crate::cluster::standing::Standing;
 use crate::replica::{Incarnations, Past, Vote};
-use heardof_lean::SortedMap;
 use heardof_node::storage::{Owner, Refusal};
 use std::collections::BTreeMap;
 use std::io::{self, Cursor, Read, Seek};
@@ -21,7 +20,7 @@ pub(crate) struct Reading {
     has_two_charters: bool,
     /// The slots whose last vote is also their decision, for each journal.
     known: Vec<Range<u64>>,
-    entries: SortedMap<u64, SlotEntry>,
+    entries: BTreeMap<u64, SlotEntry>,
     pub(crate) rounds: StoredRounds,
 }
 

@@ -7,7 +7,7 @@ use super::programs::{Deployment, ProgramReport};
 use super::waivers::WaiverReport;
 use super::{Fault, FaultCell, Frozen, SnapshotReader, SnapshotWriter, StateMachine};
 use crate::activity::Activity;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// How far the own storage of a state machine is committed.
@@ -147,7 +147,7 @@ pub trait InnerMachine {
         Arc::default()
     }
     /// Makes it leave out the commands with these indices. False if its commands have none.
-    fn skip_commands(&mut self, _indices: &SortedSet<u64>) -> bool {
+    fn skip_commands(&mut self, _indices: &BTreeSet<u64>) -> bool {
         false
     }
     /// The first of those indices at which it has met no command.

@@ -2,7 +2,7 @@
 
 use super::Replica;
 use crate::machine::InnerMachine;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// Answers are counted by session only when there are more bytes than this.
 const UNCOUNTED_BYTES: usize = 16 << 20;
@@ -31,7 +31,7 @@ pub(super) struct Answers {
     limit: Option<usize>,
     /// The bytes by session, beyond the first [`UNCOUNTED_BYTES`]; `None` for a session whose
     /// answers are dropped.
-    counted: SortedMap<u32, Option<usize>>,
+    counted: BTreeMap<u32, Option<usize>>,
 }
 
 impl Answers {

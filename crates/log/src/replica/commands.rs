@@ -13,8 +13,8 @@ use super::retry::{CommandId, Retry};
 use super::{Replica, WINDOW};
 use crate::batch::{Record, Records, put_command, speakers, whole};
 use crate::machine::InnerMachine;
-use heardof_lean::SortedSet;
 use heardof_node::limits::MAX_ROOM;
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// Applied commands are removed when `records` has doubled and grown by so many bytes.
@@ -30,7 +30,7 @@ pub(super) struct Commands {
     /// How many had been before they were last to be sent again.
     exposed: usize,
     /// Sessions whose commands were abandoned, and may be executed nevertheless.
-    retired: SortedSet<u32>,
+    retired: BTreeSet<u32>,
     /// The number of the last command, by session.
     numbers: Vec<u32>,
     /// How many commands are not applied.
@@ -174,8 +174,8 @@ impl Commands {
     /// Drops the commands of these sessions. None is applied, and `last` has the number before them.
     /// Returns the sessions that may be used again.
     fn abandon(&mut self, sessions: &[u32], last: impl Fn(u32) -> u32) -> Vec<u32> {
-        let abandoned = SortedSet::from_iter(sessions.iter().copied());
-        let mut retired = SortedSet::new();
+        let abandoned = BTreeSet::from_iter(sessions.iter().copied());
+        let mut retired = BTreeSet::new();
         self.retain(|record, is_exposed| match record {
             Record::Command { session, .. } if abandoned.contains(session) => {
                 retired.extend(is_exposed.then_some(*session));

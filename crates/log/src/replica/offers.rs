@@ -15,9 +15,8 @@ use super::{Access, MOST, Replica};
 use crate::batch::Batch;
 use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_node::meter::BULK;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// A request with so many bytes or batches takes no more commands.
 const MAX_REQUEST_BYTES: usize = (1 << 20) - MOST;
@@ -32,10 +31,10 @@ pub(super) struct Offers {
     /// The last of them ends the segment.
     is_sealing: bool,
     /// For each origin, the number of the last batch that this segment has committed.
-    committed: SortedMap<u64, u64>,
+    committed: BTreeMap<u64, u64>,
     relay: Relay,
     /// The questions of reads, own and foreign, that need a barrier.
-    pub(super) barriers: SortedSet<u64>,
+    pub(super) barriers: BTreeSet<u64>,
     /// An incarnation that has lost its votes, and waits for a seal.
     pub(super) applicant: Option<u64>,
     /// Something is to be committed, even without commands.

@@ -7,7 +7,7 @@
 use crate::batch::Batch;
 use crate::elapsed::Elapsed;
 use crate::ordering::stall_clock::STALL_TIMEOUTS;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// Open batches are sent after so many time-outs. The pause then doubles, up to the maximum.
 const MIN_PAUSE_TIMEOUTS: u64 = 3;
@@ -23,7 +23,7 @@ pub(super) struct Relay {
     pub(super) is_needed: bool,
     oldest: Option<Oldest>,
     /// By origin.
-    carried: SortedMap<u64, Carried>,
+    carried: BTreeMap<u64, Carried>,
 }
 
 /// The oldest own batch that is open.

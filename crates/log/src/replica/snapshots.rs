@@ -30,7 +30,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::{FaultCell, Frozen, InnerMachine, SnapshotReader, SnapshotWriter};
 use crate::ordering::segment::{Abandoned, Segment};
 use heardof_core::Pid;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
@@ -346,7 +346,7 @@ impl<S: InnerMachine> Replica<S> {
         self.membership.restore_holders(holders);
         self.follow_holder();
         self.proposals.skip_to(applied);
-        let mut unanswered: SortedMap<u32, usize> = SortedMap::new();
+        let mut unanswered: BTreeMap<u32, usize> = BTreeMap::new();
         self.commands
             .sessions()
             .into_iter()

@@ -8,9 +8,8 @@ use crate::activity::Activity;
 use crate::deployment::panics::Delivery;
 use crate::injected_bug::{Bug, injected};
 use crate::state::command::{Record, RecordKind};
-use heardof_lean::SortedMap;
 use std::any::Any;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -115,7 +114,7 @@ fn is_kept(question: &Question, ended: &mut Option<Ended>) -> bool {
 
 pub(crate) struct Questions {
     pub(crate) incarnation: u64,
-    open: SortedMap<u64, Question>,
+    open: BTreeMap<u64, Question>,
     /// Those that the replica does not have.
     unasked: VecDeque<u64>,
     /// The same for those that need no other replica.
@@ -132,7 +131,7 @@ impl Questions {
     pub(crate) fn new(incarnation: u64) -> Questions {
         Questions {
             incarnation,
-            open: SortedMap::new(),
+            open: BTreeMap::new(),
             unasked: VecDeque::new(),
             stale: VecDeque::new(),
             awaiting_commit: vec![],

@@ -7,14 +7,14 @@
 use super::survey::{DirectorySurvey, is_directory_of};
 use crate::activity::Position;
 use crate::{Location, Member, identity};
-use heardof_lean::SortedSet;
 use heardof_node::storage::Owner;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// What the operator asks for.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Skip {
-    pub(crate) indices: SortedSet<u64>,
+    pub(crate) indices: BTreeSet<u64>,
     /// The names of the members that need no record.
     pub(crate) assumed: Vec<String>,
 }

@@ -6,15 +6,15 @@
 
 use crate::progress::{Heartbeat, Role, VersionReport, VersionSurvey};
 use heardof_core::Pid;
-use heardof_lean::SortedMap;
 use heardof_node::lineage::SILENT;
+use std::collections::BTreeMap;
 
 pub(super) struct CommandVersions {
     epoch: u64,
     /// The other members, by process id.
-    members: SortedMap<usize, Option<Heard>>,
+    members: BTreeMap<usize, Option<Heard>>,
     /// For each version, when a learner of it has last called.
-    learners: SortedMap<u16, u64>,
+    learners: BTreeMap<u16, u64>,
     /// The newest version that a member has found in the log.
     used: u16,
 }
@@ -34,7 +34,7 @@ fn narrow(version: u32) -> u16 {
 impl CommandVersions {
     pub(super) fn new(epoch: u64, me: Pid, n: usize) -> CommandVersions {
         let members = (0..n).filter(|who| *who != me.index()).map(|who| (who, None)).collect();
-        CommandVersions { epoch, members, learners: SortedMap::new(), used: 0 }
+        CommandVersions { epoch, members, learners: BTreeMap::new(), used: 0 }
     }
 
     /// `member` is the process id of the sender, if it has one.

@@ -10,8 +10,7 @@ use crate::error::ReplicaError;
 use crate::machine::InnerMachine;
 use crate::machine::digests::{AnswerSums, Digest, DigestError, Digests};
 use crate::platform::environment::Job;
-use heardof_lean::SortedMap;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 /// How many digests are kept for replicas that take longer.
 const KEPT: usize = 8;
@@ -24,7 +23,7 @@ pub(super) struct Comparison {
     states: VecDeque<(u64, Option<Digest>)>,
     answers: Option<AnswerSums>,
     /// By process id.
-    peers: SortedMap<usize, Peer>,
+    peers: BTreeMap<usize, Peer>,
     /// The replicas whose last digest differs.
     differing: Vec<usize>,
     /// The last slot at which a majority had this state.
@@ -61,7 +60,7 @@ struct Tally {
     verified: Option<u64>,
     outvoted: Option<u64>,
     /// For each replica, the slot of its last vote if it has differed there.
-    differing: SortedMap<usize, Option<u64>>,
+    differing: BTreeMap<usize, Option<u64>>,
 }
 
 fn at<T>(values: &[(u64, T)], slot: u64) -> Option<&T> {
@@ -173,7 +172,7 @@ impl Comparison {
         self.outvoted = self.outvoted.or(states.outvoted).or(answers.outvoted);
 
         let votes = states.differing.into_iter().chain(answers.differing);
-        let differing: SortedMap<_, _> =
+        let differing: BTreeMap<_, _> =
             votes.filter_map(|(who, slot)| Some((who, slot?))).collect();
         let before = std::mem::replace(&mut self.differing, differing.keys().copied().collect());
         differing.into_iter().filter(|(who, _)| !before.contains(who)).collect()

@@ -3,12 +3,12 @@
 
 use crate::injected_bug::{Bug, injected};
 use crate::machine::founding::FoundingReport;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// What the members have answered.
 #[derive(Default)]
 pub(super) struct FoundingReports {
-    reports: SortedMap<usize, FoundingReport>,
+    reports: BTreeMap<usize, FoundingReport>,
     has_log_begun: bool,
     has_found_other: bool,
 }

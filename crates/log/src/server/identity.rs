@@ -36,10 +36,10 @@ use crate::platform::network::Network;
 use crate::progress::{Heartbeat, Role};
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::value::digest_bytes;
-use heardof_lean::SortedMap;
 use heardof_net::ClientId;
 use heardof_node::lineage::{SILENT, is_majority};
 use heardof_node::{Node, wire};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 /// How long frames without the identity are accepted after this replica has stopped sending such
@@ -60,7 +60,7 @@ pub(super) struct Identity {
     names: Vec<u64>,
     /// The foreign replicas that were reported, each with its cluster if that lists all members of
     /// this one.
-    foreign: SortedMap<SocketAddr, Option<ClusterId>>,
+    foreign: BTreeMap<SocketAddr, Option<ClusterId>>,
     /// The slot before which another replica has a different log, and until when this one reports
     /// that.
     conflict: Option<(u64, u64)>,
@@ -91,7 +91,7 @@ impl Identity {
             own,
             naming: Naming::Unset,
             names: vec![],
-            foreign: SortedMap::new(),
+            foreign: BTreeMap::new(),
             conflict: None,
             remnant: None,
         }

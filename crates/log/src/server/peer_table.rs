@@ -14,9 +14,9 @@ use crate::ordering::handover::Voter;
 use crate::ordering::segment::OrderingReport;
 use crate::progress::{Heartbeat, Progress, Role, Sender};
 use heardof_core::Pid;
-use heardof_lean::SortedMap;
 use heardof_net::ClientId;
 use heardof_node::lineage::SILENT;
+use std::collections::BTreeMap;
 
 /// How many learners are listed.
 const MAX_LEARNERS: usize = 64;
@@ -28,7 +28,7 @@ pub(super) struct PeerTable {
     run: u64,
     /// By process id.
     contacts: Vec<Contact>,
-    learners: SortedMap<ClientId, Learner>,
+    learners: BTreeMap<ClientId, Learner>,
 }
 
 /// A learner that has called.
@@ -95,7 +95,7 @@ impl PeerTable {
             me: me.index(),
             run,
             contacts: vec![Contact::default(); n],
-            learners: SortedMap::new(),
+            learners: BTreeMap::new(),
         }
     }
 

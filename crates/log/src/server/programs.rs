@@ -9,14 +9,14 @@ use crate::machine::programs::{Needs, Peer, ProgramReport, ProgramSurvey, Query,
 use crate::message::Message;
 use crate::obstacle::Obstacle;
 use crate::platform::network::Network;
-use heardof_lean::SortedMap;
 use heardof_net::ClientId;
+use std::collections::BTreeMap;
 
 pub(super) struct Programs {
     /// The last answers of the members, by process id.
-    reports: SortedMap<usize, ProgramReport>,
+    reports: BTreeMap<usize, ProgramReport>,
     /// The position for which each caller waits.
-    waiting: SortedMap<ClientId, u64>,
+    waiting: BTreeMap<ClientId, u64>,
     needs: Needs,
     /// A copy has replaced the state since the last review.
     is_replaced: bool,
@@ -26,7 +26,7 @@ impl Programs {
     /// Until its first review, a typed state may need its journals.
     pub(super) fn new(is_typed: bool) -> Programs {
         let needs = Needs { is_undecided: is_typed, ..Needs::default() };
-        Programs { reports: SortedMap::new(), waiting: SortedMap::new(), needs, is_replaced: false }
+        Programs { reports: BTreeMap::new(), waiting: BTreeMap::new(), needs, is_replaced: false }
     }
 
     /// Returns whether the member has another program than at its last answer.

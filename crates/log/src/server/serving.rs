@@ -22,9 +22,9 @@ use crate::platform::network::Network;
 use crate::replica::WINDOW;
 use backlog::Backlog;
 use brake::Brake;
-use heardof_lean::SortedMap;
 use heardof_net::ClientId;
 use spool::Spool;
+use std::collections::BTreeMap;
 use std::ops::Range;
 use streams::{Exact, Streams};
 
@@ -44,7 +44,7 @@ pub(super) struct Outgoing {
     /// The disk has no room for more journals than usual.
     pub(super) lacks_space: bool,
     /// Learners that have the whole log, and the slot that each waits for.
-    pub(super) learners: SortedMap<ClientId, u64>,
+    pub(super) learners: BTreeMap<ClientId, u64>,
     /// How many bytes of the log are kept at least.
     retained: u64,
 }

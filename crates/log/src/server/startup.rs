@@ -13,8 +13,8 @@ use crate::machine::{InnerMachine, Milestone};
 use crate::message::{Message, PeerState};
 use crate::platform::network::Network;
 use crate::replica::{ForwardReason, Incarnations};
-use heardof_lean::SortedMap;
 use heardof_net::ClientId;
+use std::collections::BTreeMap;
 
 /// How often a replica that has started asks the others how far they are, in nanoseconds.
 pub(super) const ASK_PEERS_AGAIN: u64 = 100_000_000;
@@ -41,14 +41,14 @@ pub(super) struct Startup {
     me: u16,
     incarnation: u64,
     n: usize,
-    heard: SortedMap<u16, PeerState>,
+    heard: BTreeMap<u16, PeerState>,
     /// How many slots the log had when this replica learned that it needs a claim.
     claim_after: Option<u64>,
 }
 
 impl Startup {
     pub fn new(me: u16, incarnation: u64, n: usize) -> Startup {
-        Startup { me, incarnation, n, heard: SortedMap::new(), claim_after: None }
+        Startup { me, incarnation, n, heard: BTreeMap::new(), claim_after: None }
     }
 
     /// Whether another replica has begun the log.
@@ -214,7 +214,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 #[cfg(test)]
 mod tests {
     use super::{Incarnations, PeerState, Start, Startup};
-    use heardof_lean::SortedSet;
+    use std::collections::BTreeSet;
 
     const N: usize = 3;
 
@@ -313,7 +313,7 @@ mod tests {
     #[ignore = "slow"]
     fn nobody_votes_twice_and_all_take_part_in_the_end() {
         let start: World = std::array::from_fn(|who| begun(who, 0, false));
-        let (mut seen, mut open) = (SortedSet::from([start.clone()]), vec![start]);
+        let (mut seen, mut open) = (BTreeSet::from([start.clone()]), vec![start]);
         while let Some(world) = open.pop() {
             let mut calm = world.clone();
             for (who, whom) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)].repeat(N) {

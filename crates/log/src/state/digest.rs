@@ -16,8 +16,8 @@ use super::command::CommandId;
 use crate::encoding::Layout;
 use crate::machine::digests::Digest;
 use heardof_core::value::digest_bytes;
-use heardof_lean::SortedSet;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use walk::Walk;
 
@@ -43,8 +43,8 @@ pub(crate) fn answer_digest(id: CommandId, digest: impl FnOnce() -> u64) -> u64 
 }
 
 /// The [words](crate::deployment::vetting) of a command.
-pub(crate) fn words<T: Serialize>(command: &T) -> SortedSet<u64> {
-    let mut walk = Walk { words: Some(SortedSet::new()), ..Walk::default() };
+pub(crate) fn words<T: Serialize>(command: &T) -> BTreeSet<u64> {
+    let mut walk = Walk { words: Some(BTreeSet::new()), ..Walk::default() };
     walk.run(command);
     walk.words.unwrap_or_default()
 }

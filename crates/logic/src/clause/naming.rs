@@ -13,7 +13,6 @@
 use super::{Clauses, Definition, Source};
 use crate::injected_bug::{CHOICE_DRAWN_OUT, injected};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
-use heardof_lean::SortedMap;
 use std::collections::BTreeMap;
 
 impl Clauses {
@@ -39,7 +38,7 @@ impl Clauses {
     /// The functor and the arguments of `{element | body}`.
     fn functor(&mut self, terms: &mut Terms, element: Var, body: Term) -> (Fun, Vec<Term>) {
         let mut arguments = Vec::new();
-        let mut bound = SortedMap::new();
+        let mut bound = BTreeMap::new();
         let element_sort = terms.variable_sort(element);
         let own = self.inner_variable(terms, element_sort, 0);
         let own_term = terms.var(own);
@@ -134,7 +133,7 @@ impl Clauses {
         &mut self,
         terms: &mut Terms,
         body: Term,
-        bound: &mut SortedMap<Var, Term>,
+        bound: &mut BTreeMap<Var, Term>,
         arguments: &mut Vec<Term>,
     ) -> Term {
         let free_of_bound = !terms.free(body).iter().any(|v| bound.contains_key(v));

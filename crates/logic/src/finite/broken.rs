@@ -10,7 +10,6 @@
 use super::evaluate::{Evaluation, Obstacle};
 use super::model::{Element, Model};
 use crate::term::{Sort, Term, TermNode, Terms, Var, Wording};
-use heardof_lean::{LeanCollect, LeanSort};
 use std::collections::BTreeMap;
 
 /// How many choices for `∃` are explained.
@@ -112,7 +111,7 @@ fn names(terms: &Terms, formula: Term) -> BTreeMap<Var, String> {
         }
         pending.extend(terms.children(term));
     }
-    bound.lean_sort();
+    bound.sort();
     bound.dedup();
     let mut taken: BTreeMap<&str, usize> = BTreeMap::new();
     let mut name = |var: Var| {
@@ -121,7 +120,7 @@ fn names(terms: &Terms, formula: Term) -> BTreeMap<Var, String> {
         *count += 1;
         if *count == 1 { stem.to_string() } else { format!("{stem}{count}") }
     };
-    bound.into_iter().map(|var| (var, name(var))).lean_collect()
+    bound.into_iter().map(|var| (var, name(var))).collect()
 }
 
 struct Search<'a> {
@@ -204,7 +203,7 @@ impl<'a> Search<'a> {
             ranked.push(((occurs, search.true_parts(body)?), choice.clone()));
             Ok(false)
         })?;
-        ranked.lean_sort_by_key(|(rank, _)| std::cmp::Reverse(*rank));
+        ranked.sort_by_key(|(rank, _)| std::cmp::Reverse(*rank));
         let occurring = ranked.iter().filter(|((occurs, _), _)| *occurs).count();
         let shown =
             ranked.iter().take(if occurring == 0 { 1 } else { occurring.min(MOST_CHOICES) });

@@ -9,7 +9,7 @@ use super::{Obstacle, TERM, scopes};
 use crate::smtlib::write::{Writer, declaration};
 use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Term, TermNode, Terms};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// How often the solver is asked for a part of what it named before.
 const MOST_QUESTIONS: usize = 3;
@@ -137,8 +137,7 @@ fn shrink(solver: &mut Solver, names: &[String]) -> Result<Option<Vec<usize>>, O
             _ if question == 0 => return Ok(None),
             _ => break,
         }
-        let core: SortedSet<String> =
-            solver.core().map_err(Obstacle::Solver)?.into_iter().collect();
+        let core: BTreeSet<String> = solver.core().map_err(Obstacle::Solver)?.into_iter().collect();
         let before = wanted.len();
         wanted.retain(|&k| core.contains(&names[k]));
         if wanted.len() == before {

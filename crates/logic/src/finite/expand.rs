@@ -15,11 +15,10 @@ use super::conversion::converted;
 use super::model::{Element, Model};
 use crate::keys::{self, Place};
 use crate::term::{Fun, Role, Sort, Sum, Term, TermNode, Terms, Var};
-use heardof_lean::{SortedMap, SortedSet};
 use rustc_hash::FxBuildHasher;
 use short::Interval;
 pub(super) use short::Short;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How large the universes are: a [`Model`] without tables.
 #[derive(Clone, Debug)]
@@ -69,12 +68,12 @@ pub(super) struct Expander<'a> {
     /// The expanded formulas; all symbols take integers and truth values.
     pub(super) ground: Terms,
     /// The symbols that occur, and what they are called in `ground`.
-    pub(super) symbols: SortedMap<Fun, Fun>,
-    environment: SortedMap<Var, Bound>,
+    pub(super) symbols: BTreeMap<Fun, Fun>,
+    environment: BTreeMap<Var, Bound>,
     memo: hashbrown::HashMap<(Term, Vec<Bound>), Term, FxBuildHasher>,
-    intervals: SortedMap<Term, Interval>,
+    intervals: BTreeMap<Term, Interval>,
     /// The formulas that say that an expanded number is at least a constant.
-    bounds: SortedMap<(Term, i64), Term>,
+    bounds: BTreeMap<(Term, i64), Term>,
 }
 
 impl Expander<'_> {
@@ -465,7 +464,7 @@ impl Expander<'_> {
     /// writes all.)
     pub(super) fn canonical(&mut self) -> Result<Vec<Term>, Obstacle> {
         let mut conditions = Vec::new();
-        let mut before: SortedMap<Sort, Vec<Term>> = SortedMap::new();
+        let mut before: BTreeMap<Sort, Vec<Term>> = BTreeMap::new();
         for (fun, _) in self.symbols.clone() {
             let symbol = self.source.symbol(fun);
             let (Sort::Opaque(_), Some(size)) =
@@ -514,7 +513,7 @@ impl Expander<'_> {
     }
     /// Gives each of these functions a table, also those that only occur where the bounds decide a
     /// formula.
-    pub(super) fn declare(&mut self, functions: &SortedSet<Fun>) -> Result<(), Obstacle> {
+    pub(super) fn declare(&mut self, functions: &BTreeSet<Fun>) -> Result<(), Obstacle> {
         for &fun in
             functions.iter().filter(|&&fun| self.source.symbol(fun).result.element().is_none())
         {

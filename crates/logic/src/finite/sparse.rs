@@ -14,8 +14,7 @@ mod points;
 use super::evaluate::{self, Evaluation};
 use super::model::{Element, Model, SPARSE_ARITY, Table};
 use crate::term::{Fun, Role, Sort, Symbol, Term, TermNode, Terms, Var};
-use heardof_lean::{SortedMap, SortedSet};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most rows of one relation before a round.
 const ROWS: usize = 4;
@@ -24,11 +23,11 @@ const ROWS: usize = 4;
 pub(super) struct Sparse {
     terms: Terms,
     formulas: Vec<Term>,
-    relations: SortedMap<Fun, Relation>,
+    relations: BTreeMap<Fun, Relation>,
     /// For each row, whether its relation has it.
     switches: Vec<Fun>,
     /// The other symbols of the original formulas.
-    others: SortedSet<Fun>,
+    others: BTreeSet<Fun>,
 }
 
 /// A relation as a formula about its arguments.
@@ -43,7 +42,7 @@ impl Sparse {
     pub(super) fn of(terms: &Terms, formulas: &[Term]) -> Option<Sparse> {
         let summed = Vec::from_iter(terms.sums().iter().flat_map(|sum| [sum.body, sum.support]));
         let summed = terms.occurring(&summed);
-        let (mut wide, others): (SortedSet<Fun>, _) = super::mentioned(terms, formulas)
+        let (mut wide, others): (BTreeSet<Fun>, _) = super::mentioned(terms, formulas)
             .functions
             .into_iter()
             .partition(|fun| is_wide(terms.symbol(*fun)) && !summed.contains(fun));
@@ -53,14 +52,14 @@ impl Sparse {
 
         let (terms, formulas) = (terms.clone(), formulas.to_vec());
         let mut sparse =
-            Sparse { terms, formulas, relations: SortedMap::new(), switches: vec![], others };
+            Sparse { terms, formulas, relations: BTreeMap::new(), switches: vec![], others };
         while !wide.is_empty() {
             let (fun, relation) = sparse.next_relation(&wide);
             sparse.replace(fun, relation);
             wide.remove(&fun);
         }
 
-        let mut narrowed = SortedMap::new();
+        let mut narrowed = BTreeMap::new();
         for formula in &mut sparse.formulas {
             *formula = points::narrow(&mut sparse.terms, *formula, &mut narrowed);
         }
@@ -73,7 +72,7 @@ impl Sparse {
 
     /// One of the relations that are `left`, in terms of none of them. Those that no formula defines
     /// come first, because the definitions mention them.
-    fn next_relation(&mut self, left: &SortedSet<Fun>) -> (Fun, Relation) {
+    fn next_relation(&mut self, left: &BTreeSet<Fun>) -> (Fun, Relation) {
         let free = left.iter().find(|fun| self.terms.symbol(**fun).role == Role::State);
         if free.is_none() {
             for &fun in left {
@@ -157,7 +156,7 @@ impl Sparse {
     }
 
     fn replace(&mut self, fun: Fun, relation: Relation) {
-        let mut replaced = SortedMap::new();
+        let mut replaced = BTreeMap::new();
         for formula in &mut self.formulas {
             *formula = relation.in_place_of(fun, &mut self.terms, *formula, &mut replaced);
         }
@@ -177,7 +176,7 @@ impl Sparse {
         }
         self.drop_rows(&mut model);
 
-        let mut tables = SortedMap::new();
+        let mut tables = BTreeMap::new();
         for (fun, relation) in &self.relations {
             tables.insert(*fun, relation.table(&mut terms, &model)?);
         }
@@ -209,7 +208,7 @@ impl Relation {
         fun: Fun,
         terms: &mut Terms,
         term: Term,
-        done: &mut SortedMap<Term, Term>,
+        done: &mut BTreeMap<Term, Term>,
     ) -> Term {
         if let Some(known) = done.get(&term) {
             return *known;
@@ -282,7 +281,7 @@ fn over_parameters(
     formula: Term,
     parameters: &[Var],
 ) -> Option<Term> {
-    let mut renaming = SortedMap::new();
+    let mut renaming = BTreeMap::new();
     for (argument, parameter) in terms.children(application).into_iter().zip(parameters) {
         let TermNode::Var(var) = *terms.node(argument) else { return None };
         renaming.insert(var, terms.var(*parameter));

@@ -9,7 +9,7 @@
 
 use crate::term::linear::difference;
 use crate::term::{Term, TermNode, Terms};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 /// `whole·|A| > part·n`, or `≥` if not `strict`.
@@ -30,7 +30,7 @@ impl Threshold {
 /// The smallest of these sizes at which all thresholds of the formulas are tight; `None` without
 /// thresholds.
 pub fn tightest(terms: &Terms, formulas: &[Term], mut sizes: RangeInclusive<u32>) -> Option<u32> {
-    let (mut all, mut seen, mut pending) = (SortedSet::new(), SortedSet::new(), formulas.to_vec());
+    let (mut all, mut seen, mut pending) = (BTreeSet::new(), BTreeSet::new(), formulas.to_vec());
     while let Some(term) = pending.pop() {
         if seen.insert(term) {
             all.extend(threshold(terms, term));

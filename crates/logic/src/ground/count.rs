@@ -10,8 +10,7 @@ use super::sets::Counting;
 use super::{Engine, Lemma, LemmaKey, Why};
 use crate::solver::{Answer, SolverError};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
-use heardof_lean::{LeanCollect, LeanSort};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What one model's cardinalities are about.
 struct Counted {
@@ -29,8 +28,8 @@ struct Counted {
     /// The types known to be admissible.
     types: Vec<Type>,
     /// Sets that the literals bound from below, from above.
-    low: SortedSet<usize>,
-    high: SortedSet<usize>,
+    low: BTreeSet<usize>,
+    high: BTreeSet<usize>,
     level: u32,
 }
 
@@ -106,7 +105,7 @@ impl Engine<'_> {
     /// Keeps, of the known elements, only memberships that follow from the relevant literals: for
     /// each pair of sets only these block a witness, not what the model happens to say of the rest.
     fn weaken_known(&mut self, model: &mut Model, relevant: &Relevant, counted: &mut Counted) {
-        let literals: SortedSet<(Term, bool)> = relevant.literals.iter().copied().lean_collect();
+        let literals: BTreeSet<(Term, bool)> = relevant.literals.iter().copied().collect();
         let known: Vec<Term> =
             relevant.terms.get(&Sort::Process).into_iter().flatten().map(|(&t, _)| t).collect();
         counted.blocking = known
@@ -188,10 +187,9 @@ impl Engine<'_> {
     fn counted(&mut self, model: &mut Model, relevant: &Relevant, level: u32) -> Counted {
         let Counting { sets, generations, cards, rows, low, high } =
             Counting::read(self.terms, model, relevant, level, Sort::Process);
-        let only =
-            |a: &SortedSet<usize>, b: &SortedSet<usize>, inside: bool| -> Vec<(usize, bool)> {
-                a.difference(b).map(|&s| (s, inside)).collect()
-            };
+        let only = |a: &BTreeSet<usize>, b: &BTreeSet<usize>, inside: bool| -> Vec<(usize, bool)> {
+            a.difference(b).map(|&s| (s, inside)).collect()
+        };
         let preferences =
             only(&low, &high, true).into_iter().chain(only(&high, &low, false)).collect();
         let element = self.pricer.element;
@@ -207,7 +205,7 @@ impl Engine<'_> {
         let types = elements
             .iter()
             .map(|(_, of)| of.clone())
-            .lean_collect::<SortedSet<Type>>()
+            .collect::<BTreeSet<Type>>()
             .into_iter()
             .collect();
         let n = self.terms.n();
@@ -244,7 +242,7 @@ impl Engine<'_> {
             .map(|(&t, &g)| (g, t))
             .collect();
         known.sort();
-        let (mut elements, mut all, mut seen) = (Vec::new(), SortedSet::new(), SortedSet::new());
+        let (mut elements, mut all, mut seen) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
         for (generation, e) in known {
             let value = model.value(self.terms, e);
             let of: Type = sets
@@ -274,11 +272,11 @@ impl Engine<'_> {
             return vec![];
         }
 
-        let mut pool: SortedMap<Sort, Vec<(Term, u32)>> = SortedMap::new();
+        let mut pool: BTreeMap<Sort, Vec<(Term, u32)>> = BTreeMap::new();
         for (&sort, terms) in &relevant.terms {
             let mut list: Vec<(u32, Term)> = terms.iter().map(|(&t, &g)| (g, t)).collect();
             list.sort();
-            let mut seen = SortedSet::new();
+            let mut seen = BTreeSet::new();
             let distinct =
                 list.into_iter().filter(|&(_, t)| seen.insert(model.value(self.terms, t)));
             pool.insert(sort, distinct.map(|(g, t)| (t, g)).collect());
@@ -294,7 +292,7 @@ impl Engine<'_> {
     /// Lemmas without witness against the literals; at most a few with disjoint sets.
     fn cuts(&mut self, counted: &mut Counted) -> Result<bool, SolverError> {
         let (mut cuts, mut questions) = (0, 0);
-        let mut banned = SortedSet::new();
+        let mut banned = BTreeSet::new();
         while cuts < MAX_CUTS && questions < MAX_QUESTIONS && !self.late() {
             let mut proved = None;
             'elements: for exact in [false, true] {
@@ -360,7 +358,7 @@ impl Engine<'_> {
                 }
             }
         }
-        candidates.lean_sort();
+        candidates.sort();
         for (_, both, a, b) in candidates {
             let mut coefficients = vec![0; counted.cards.len()];
             coefficients[a] = 1;
@@ -382,7 +380,7 @@ impl Engine<'_> {
     /// type, or there is none.
     fn general_witness(&mut self, counted: &Counted) -> Result<bool, SolverError> {
         let limit = counted.level.max(1);
-        let banned: SortedSet<usize> =
+        let banned: BTreeSet<usize> =
             (0..counted.generations.len()).filter(|&k| counted.generations[k] >= limit).collect();
         for exact in [false, true] {
             let mut types = counted.all.clone();
@@ -563,7 +561,7 @@ impl Engine<'_> {
 pub(super) fn follows(
     terms: &Terms,
     model: &mut Model,
-    literals: &SortedSet<(Term, bool)>,
+    literals: &BTreeSet<(Term, bool)>,
     formula: Term,
 ) -> Option<bool> {
     for value in [true, false] {
@@ -593,7 +591,7 @@ fn propose(
     counted: &Counted,
     types: &[Type],
     exact: bool,
-    banned: &SortedSet<usize>,
+    banned: &BTreeSet<usize>,
 ) -> Option<Candidate> {
     let elements: Vec<Type> = if exact {
         counted.elements.iter().map(|(_, of)| of.clone()).collect()

@@ -19,8 +19,7 @@
 
 use super::lp::{self, Bound};
 use super::rows::{Row, Unknown};
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// Which sets an element is in.
 pub type Type = Vec<bool>;
@@ -58,7 +57,7 @@ pub struct Task<'a> {
     /// The types of known distinct elements that may be counted exactly.
     pub elements: &'a [Type],
     /// Sets that must not be used.
-    pub banned: &'a SortedSet<usize>,
+    pub banned: &'a BTreeSet<usize>,
 }
 
 /// The cheapest candidate that contradicts the rows for the known types; `None` when there is none.
@@ -127,10 +126,10 @@ fn constraints(task: &Task<'_>, used: &[usize], layout: &Layout) -> Vec<lp::Row>
         rows.push(lp::Row { coefficients, bound: Bound::AtMost, right: 0.0 });
     }
     // The multipliers combine the rows to Σ a·|S| − b·n ≥ ..: every other unknown cancels.
-    let unknowns: SortedSet<Unknown> =
-        task.rows.iter().flat_map(|r| r.coefficients.keys().copied()).lean_collect();
+    let unknowns: BTreeSet<Unknown> =
+        task.rows.iter().flat_map(|r| r.coefficients.keys().copied()).collect();
     let own = (0..used.len()).map(|k| Unknown::Card(used[k])).chain([Unknown::Size]);
-    for unknown in unknowns.into_iter().chain(own).lean_collect::<SortedSet<Unknown>>() {
+    for unknown in unknowns.into_iter().chain(own).collect::<BTreeSet<Unknown>>() {
         let mut coefficients: Vec<(usize, f64)> = Vec::new();
         for (l, row) in task.rows.iter().enumerate() {
             if let Some(&c) = row.coefficients.get(&unknown) {
@@ -182,10 +181,10 @@ fn read(task: &Task<'_>, used: &[usize], layout: &Layout, solution: &[f64]) -> O
 mod tests {
     use super::{Candidate, Task, propose};
     use crate::ground::rows::{Row, Unknown};
-    use heardof_lean::{SortedMap, SortedSet};
+    use std::collections::{BTreeMap, BTreeSet};
 
     fn row(cards: &[(usize, i64)], n: i64, at_least: i64) -> Row {
-        let mut coefficients: SortedMap<Unknown, i64> =
+        let mut coefficients: BTreeMap<Unknown, i64> =
             cards.iter().map(|&(k, c)| (Unknown::Card(k), c)).collect();
         coefficients.insert(Unknown::Size, n);
         Row { coefficients, at_least }
@@ -201,7 +200,7 @@ mod tests {
             generations: &[0, 0],
             types: &types,
             elements: &[],
-            banned: &SortedSet::new(),
+            banned: &BTreeSet::new(),
         };
         assert_eq!(propose(&task), Some(Candidate { a: vec![1, 1], b: 1, exact: Vec::new() }));
         let with_common =
@@ -213,7 +212,7 @@ mod tests {
     #[test]
     fn a_proper_subset_is_smaller() {
         let rows = [Row {
-            coefficients: SortedMap::from([(Unknown::Card(0), 1), (Unknown::Card(1), -1)]),
+            coefficients: BTreeMap::from([(Unknown::Card(0), 1), (Unknown::Card(1), -1)]),
             at_least: 0,
         }];
         let types = [vec![false, false], vec![true, true], vec![false, true]];
@@ -223,7 +222,7 @@ mod tests {
             generations: &[0, 0],
             types: &types,
             elements: &[],
-            banned: &SortedSet::new(),
+            banned: &BTreeSet::new(),
         };
         assert_eq!(propose(&without), None);
         assert_eq!(

@@ -8,7 +8,7 @@
 
 use super::model::{Key, application};
 use crate::term::{Sort, Term, TermNode, Terms};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 /// Longer texts become macros, in bytes. Between 100 and 1 000 it makes little difference.
@@ -18,8 +18,8 @@ const LONGEST: usize = 200;
 #[derive(Clone, Debug, Default)]
 pub struct Emitter {
     /// What stands for each term that was written.
-    written: SortedMap<Term, String>,
-    declared: SortedSet<String>,
+    written: BTreeMap<Term, String>,
+    declared: BTreeSet<String>,
     trail: Vec<Step>,
     /// The applications that the solver knows, arguments before what is applied to them.
     applications: Vec<Term>,

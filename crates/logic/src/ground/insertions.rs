@@ -9,7 +9,7 @@
 use super::instances::Instance;
 use crate::clause::{Clause, Clauses};
 use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// The most processes that an insertion may depend on: a sender and a receiver.
 const MAX_PROCESSES: usize = 2;
@@ -51,7 +51,7 @@ fn bindings(variables: &[Var], processes: &[Term]) -> Vec<Vec<(Var, Term)>> {
 /// If the clause defines a collection of the next state: the equations of each conjunction in it,
 /// which give the parts of a key in terms of the other variables.
 fn inserted_keys(terms: &Terms, clause: &Clause) -> Vec<Vec<(Var, Term)>> {
-    let mut parts = SortedSet::new();
+    let mut parts = BTreeSet::new();
     let mut pending = vec![clause.matrix];
     while let Some(term) = pending.pop() {
         if terms.facts(term).open && parts.insert(term) {

@@ -16,8 +16,7 @@ use crate::clause::{Clause, Clauses};
 use crate::effort::Meter;
 use crate::keys::{Classes, Place};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// An instance: the clause's number and the terms for its variables.
@@ -30,7 +29,7 @@ pub type Rank = (u32, bool);
 /// What the search remembers between rounds.
 #[derive(Clone, Debug, Default)]
 pub struct Instances {
-    done: SortedSet<Instance>,
+    done: BTreeSet<Instance>,
     /// The steps of each clause that was looked at.
     plans: Vec<Vec<Step>>,
     /// The classes of numbers, where there are collections.
@@ -97,7 +96,7 @@ impl Instances {
         }
     }
     /// The asserted instances.
-    pub fn done(&self) -> &SortedSet<Instance> {
+    pub fn done(&self) -> &BTreeSet<Instance> {
         &self.done
     }
 
@@ -124,12 +123,12 @@ impl Instances {
             }
             self.plans.push(steps);
         }
-        let domains: SortedSet<Domain> =
-            self.plans.iter().flatten().map(|step| step.domain).lean_collect();
+        let domains: BTreeSet<Domain> =
+            self.plans.iter().flatten().map(|step| step.domain).collect();
         let pools = domains
             .into_iter()
             .map(|domain| (domain, self.pool(terms, model, relevant, bounds, domain)))
-            .lean_collect();
+            .collect();
         let found = Found { falsified: Vec::new(), counting: Vec::new() };
         let mut search = Search {
             terms,
@@ -295,8 +294,8 @@ struct Search<'a> {
     terms: &'a mut Terms,
     model: &'a mut Model,
     bounds: &'a Bounds<'a>,
-    done: &'a SortedSet<Instance>,
-    pools: SortedMap<Domain, Vec<Candidate>>,
+    done: &'a BTreeSet<Instance>,
+    pools: BTreeMap<Domain, Vec<Candidate>>,
     /// The highest cost that is still of interest.
     level: u32,
     /// The terms of the steps so far.
@@ -460,7 +459,7 @@ fn horn_pattern(terms: &Terms, clause: &Clause) -> Option<Vec<Term>> {
             }));
         }
     }
-    let named: SortedSet<Var> =
+    let named: BTreeSet<Var> =
         pattern.iter().flat_map(|&p| terms.free(p).iter().copied()).collect();
     (!pattern.is_empty() && named.len() == clause.variables.len()).then_some(pattern)
 }
@@ -479,12 +478,9 @@ pub fn summand_of(terms: &Terms, clause: &Clause) -> Option<(Fun, Term)> {
 
 /// Keeps the first term of each value.
 fn one_each(pool: &mut Vec<Candidate>) {
-    let keys: SortedSet<Value> = pool
-        .iter()
-        .filter(|candidate| candidate.is_key)
-        .map(|candidate| candidate.value)
-        .lean_collect();
-    let mut seen = SortedSet::new();
+    let keys: BTreeSet<Value> =
+        pool.iter().filter(|candidate| candidate.is_key).map(|candidate| candidate.value).collect();
+    let mut seen = BTreeSet::new();
     pool.retain(|candidate| seen.insert(candidate.value));
     pool.iter_mut().for_each(|candidate| candidate.is_key = keys.contains(&candidate.value));
 }

@@ -6,7 +6,7 @@
 //! uninterpreted sorts numbered as they appear.
 
 use crate::term::{Fun, Term, TermNode, Terms, Var};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// What a table is of: a function, or the cardinality of or membership in the sets of a set-valued
 /// function.
@@ -45,7 +45,7 @@ pub type Value = i128;
 
 #[derive(Clone, Debug, Default)]
 struct Table {
-    entries: SortedMap<Vec<Value>, Value>,
+    entries: BTreeMap<Vec<Value>, Value>,
     default: Value,
 }
 
@@ -61,7 +61,7 @@ pub struct Inverse {
 /// Values of ground terms.
 #[derive(Clone, Debug, Default)]
 pub struct Model {
-    tables: SortedMap<Key, Table>,
+    tables: BTreeMap<Key, Table>,
     /// New applications of these functions obey their equations where that is possible.
     pub inverses: Vec<Inverse>,
     /// The index and the value of each process that such an application may be.
@@ -91,7 +91,7 @@ impl Model {
             }
         }
         for table in model.tables.values_mut() {
-            let mut counts = SortedMap::new();
+            let mut counts = BTreeMap::new();
             for &value in table.entries.values() {
                 *counts.entry(value).or_insert(0usize) += 1;
             }

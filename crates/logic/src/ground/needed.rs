@@ -16,7 +16,7 @@ use crate::clause::Clauses;
 use crate::pieces;
 use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Fun, Term, Terms};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// How often the solver is asked for a part of what it named before.
@@ -51,12 +51,12 @@ pub fn needed(
 
 /// Facts may speak of a witness and do without the lemma that names it. It stays: it says what the
 /// name means.
-fn with_witnesses(terms: &Terms, facts: &[Fact], core: Vec<usize>) -> SortedSet<usize> {
-    let mut kept: SortedSet<usize> = core.into_iter().collect();
+fn with_witnesses(terms: &Terms, facts: &[Fact], core: Vec<usize>) -> BTreeSet<usize> {
+    let mut kept: BTreeSet<usize> = core.into_iter().collect();
     let named = |k: &usize| witness(&facts[*k]);
     loop {
         let spoken: Vec<Term> = kept.iter().flat_map(|&k| terms_of(&facts[k])).collect();
-        let spoken: SortedSet<Fun> = terms.occurring(&spoken).into_iter().collect();
+        let spoken: BTreeSet<Fun> = terms.occurring(&spoken).into_iter().collect();
         let missing = (0..facts.len())
             .filter(|k| !kept.contains(k) && named(k).is_some_and(|w| spoken.contains(&w)));
         let missing: Vec<usize> = missing.collect();
@@ -179,7 +179,7 @@ fn smaller(solver: &mut Solver, core: &[usize]) -> Result<Option<Vec<usize>>, So
         Answer::Unsat => {}
         _ => return Ok(None),
     }
-    let named: SortedSet<String> = solver.core()?.into_iter().collect();
+    let named: BTreeSet<String> = solver.core()?.into_iter().collect();
     Ok(Some(
         core.iter()
             .zip(&names)

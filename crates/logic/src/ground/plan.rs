@@ -9,8 +9,7 @@ use crate::clause::Clause;
 use crate::keys::{Classes, Place};
 use crate::term::linear::linear;
 use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
-use heardof_lean::LeanSort;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The sort of a variable and, where there are collections, its class.
 pub type Domain = (Sort, Option<Place>);
@@ -43,10 +42,8 @@ pub fn steps(
     counted: u32,
 ) -> Vec<Step> {
     let mut order = clause.variables.clone();
-    order.lean_sort_by_key(|&variable| {
-        classes.is_some() && terms.variable_sort(variable).is_number()
-    });
-    let mut made = SortedMap::new();
+    order.sort_by_key(|&variable| classes.is_some() && terms.variable_sort(variable).is_number());
+    let mut made = BTreeMap::new();
     made_from(terms, clause.matrix, counted, &mut made);
     let mut parts = vec![];
     // The sets of true instances matter too, so these instances are all enumerated.
@@ -64,9 +61,9 @@ pub fn steps(
         let decisive = parts.extract_if(.., |(part, _)| is_last(terms, *part)).collect();
         let own: Vec<(Term, Term)> =
             keys.iter().copied().filter(|&(_, key)| terms.free(key).contains(&variable)).collect();
-        let solvable: SortedSet<Term> =
+        let solvable: BTreeSet<Term> =
             own.iter().map(|&(_, key)| key).filter(|&key| is_last(terms, key)).collect();
-        let offsets: SortedSet<Term> =
+        let offsets: BTreeSet<Term> =
             solvable.into_iter().filter_map(|key| offset(terms, key, variable)).collect();
         let triggers = own.into_iter().map(|(application, _)| application).collect();
         let making = made.get(&variable).copied().unwrap_or(0);
@@ -105,7 +102,7 @@ fn offset(terms: &mut Terms, key: Term, variable: Var) -> Option<Term> {
 
 /// The applications of a collection to a number with variables, each with that number.
 fn keys(terms: &Terms, matrix: Term) -> Vec<(Term, Term)> {
-    let (mut found, mut seen, mut pending) = (vec![], SortedSet::new(), vec![matrix]);
+    let (mut found, mut seen, mut pending) = (vec![], BTreeSet::new(), vec![matrix]);
     while let Some(term) = pending.pop() {
         if !terms.facts(term).open || !seen.insert(term) {
             continue;
@@ -137,7 +134,7 @@ fn disjuncts(terms: &Terms, formula: Term, wanted: bool, found: &mut Vec<(Term, 
     }
 }
 
-fn made_from(terms: &Terms, term: Term, counted: u32, found: &mut SortedMap<Var, u32>) {
+fn made_from(terms: &Terms, term: Term, counted: u32, found: &mut BTreeMap<Var, u32>) {
     let mut enter = |weight: u32| {
         terms.free(term).iter().for_each(|v| {
             let known = found.entry(*v).or_insert(0);

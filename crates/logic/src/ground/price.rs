@@ -13,7 +13,7 @@ use super::model::Model;
 use crate::clause::Clauses;
 use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Sort, Term, TermNode, Terms};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The second solver and the arbitrary element.
 pub struct Pricer<'a> {
@@ -161,7 +161,7 @@ impl<'a> Pricer<'a> {
                 Answer::Unknown(_) => break,
                 Answer::Unsat => {}
             }
-            let core: SortedSet<String> = self.solver.core()?.into_iter().collect();
+            let core: BTreeSet<String> = self.solver.core()?.into_iter().collect();
             let Some(last) = wanted.iter().rposition(|(name, ..)| core.contains(name)) else {
                 break;
             };
@@ -215,7 +215,7 @@ impl<'a> Pricer<'a> {
         let mark = self.emitter.mark();
         self.solver.push();
         self.assert(terms, exceeds);
-        let mut guards = SortedMap::new();
+        let mut guards = BTreeMap::new();
         let mut names = Vec::new();
         let mut price = Price::Unclear;
         for stage in stages(terms, context, candidate) {
@@ -315,7 +315,7 @@ fn stages(terms: &mut Terms, context: &Context, candidate: &Candidate) -> Vec<Ve
 /// How the parameters of the sets relate in the model: every pair of one sort, equal or not, and
 /// numbers also in order.
 pub fn order(terms: &mut Terms, model: &mut Model, sets: &[Term]) -> Vec<Term> {
-    let mut by_sort: SortedMap<Sort, SortedSet<Term>> = SortedMap::new();
+    let mut by_sort: BTreeMap<Sort, BTreeSet<Term>> = BTreeMap::new();
     for &set in sets {
         for parameter in terms.children(set) {
             by_sort.entry(terms.sort(parameter)).or_default().insert(parameter);
@@ -347,7 +347,7 @@ pub fn order(terms: &mut Terms, model: &mut Model, sets: &[Term]) -> Vec<Term> {
 pub fn instances_at(
     terms: &mut Terms,
     clauses: &Clauses,
-    pool: &SortedMap<Sort, Vec<(Term, u32)>>,
+    pool: &BTreeMap<Sort, Vec<(Term, u32)>>,
     element: Term,
     level: u32,
     is_wanted: impl Fn(usize) -> bool,

@@ -10,8 +10,7 @@ use super::numbering::Numbering;
 use super::plan::normal;
 use crate::term::linear::linear;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
-use heardof_lean::{SortedMap, SortedSet};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The relevant part of a model.
 #[derive(Clone, Debug, Default)]
@@ -20,14 +19,14 @@ pub struct Relevant {
     pub literals: Vec<(Term, bool)>,
     /// Ground terms by sort, with their generation: what quantified variables are instantiated
     /// with.
-    pub terms: SortedMap<Sort, SortedMap<Term, u32>>,
+    pub terms: BTreeMap<Sort, BTreeMap<Term, u32>>,
     /// The sets whose cardinalities occur, with their generation.
-    pub sets: SortedMap<Term, u32>,
+    pub sets: BTreeMap<Term, u32>,
     /// The totals of sums that occur, with their generation.
-    pub sums: SortedMap<Term, u32>,
+    pub sums: BTreeMap<Term, u32>,
     /// The numbers that functions are applied to, where there are collections.
-    pub keys: SortedSet<Term>,
-    seen: SortedSet<(Term, bool)>,
+    pub keys: BTreeSet<Term>,
+    seen: BTreeSet<(Term, bool)>,
 }
 
 /// How old terms are: constants 0, Skolem functions and fields that hold a process one more than
@@ -39,9 +38,9 @@ pub struct Generations {
     pub keyed: bool,
     /// Where processes are computed from numbers, a function of a computed process is older too.
     pub numbering: Numbering,
-    witnesses: SortedMap<Fun, u32>,
+    witnesses: BTreeMap<Fun, u32>,
     holders: BTreeSet<Fun>,
-    memo: SortedMap<Term, u32>,
+    memo: BTreeMap<Term, u32>,
 }
 
 impl Generations {

@@ -5,14 +5,13 @@
 
 use super::model::Model;
 use crate::term::{Sort, Term, TermNode, Terms};
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// `Σ coefficient·unknown ≥ at_least`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Row {
     /// Coefficients that are not zero.
-    pub coefficients: SortedMap<Unknown, i64>,
+    pub coefficients: BTreeMap<Unknown, i64>,
     /// The bound.
     pub at_least: i64,
 }
@@ -29,7 +28,7 @@ pub enum Unknown {
 }
 
 /// A linear form: coefficients by term, and a constant.
-type Form = (SortedMap<Term, i64>, i64);
+type Form = (BTreeMap<Term, i64>, i64);
 
 /// The rows of the literals. `number` gives the number of a set (equal sets of the model have one
 /// number), if it is looked at.
@@ -40,10 +39,10 @@ pub fn rows(
     number: &mut dyn FnMut(&Terms, &mut Model, Term) -> Option<usize>,
 ) -> Vec<Row> {
     let n = terms.n();
-    let mut found = SortedSet::new();
+    let mut found = BTreeSet::new();
     for &(atom, positive) in literals {
         for (form, at_least) in bounds(terms, model, atom, positive) {
-            let mut coefficients = SortedMap::new();
+            let mut coefficients = BTreeMap::new();
             for (term, k) in form.0 {
                 let unknown = match *terms.node(term) {
                     TermNode::Card(set) => {
@@ -60,17 +59,17 @@ pub fn rows(
             }
         }
     }
-    found.insert(Row { coefficients: SortedMap::from([(Unknown::Size, 1)]), at_least: 1 });
+    found.insert(Row { coefficients: BTreeMap::from([(Unknown::Size, 1)]), at_least: 1 });
     found.into_iter().collect()
 }
 
 /// The rows that are connected to a cardinality by shared unknowns (other than n).
 pub fn connected(rows: &[Row]) -> Vec<Row> {
-    let mut active: SortedSet<Unknown> = rows
+    let mut active: BTreeSet<Unknown> = rows
         .iter()
         .flat_map(|r| r.coefficients.keys().copied())
         .filter(|u| matches!(u, Unknown::Card(_)))
-        .lean_collect();
+        .collect();
     loop {
         let before = active.len();
         for row in rows {
@@ -101,10 +100,10 @@ fn bounds(terms: &mut Terms, model: &mut Model, atom: Term, positive: bool) -> V
         return Vec::new();
     }
     // b − a and a − b.
-    let mut up = (SortedMap::new(), 0);
+    let mut up = (BTreeMap::new(), 0);
     linear(terms, model, b, 1, &mut up);
     linear(terms, model, a, -1, &mut up);
-    let down = (up.0.iter().map(|(&t, &k)| (t, -k)).lean_collect(), -up.1);
+    let down = (up.0.iter().map(|(&t, &k)| (t, -k)).collect(), -up.1);
     match (terms.node(atom), positive) {
         (TermNode::Le(..), true) => vec![(up, 0)],
         (TermNode::Le(..), false) => vec![(down, 1)],

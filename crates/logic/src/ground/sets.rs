@@ -8,7 +8,7 @@ use super::model::{Model, Value};
 use super::relevant::Relevant;
 use super::rows::{self, Row, Unknown};
 use crate::term::{Fun, Sort, Term, Terms};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The sets, and what the literals say of how many elements they have.
 pub struct Counting {
@@ -21,9 +21,9 @@ pub struct Counting {
     /// The literals that speak of these; sets by their numbers here.
     pub rows: Vec<Row>,
     /// Sets that the rows bound from below.
-    pub low: SortedSet<usize>,
+    pub low: BTreeSet<usize>,
     /// Sets that the rows bound from above.
-    pub high: SortedSet<usize>,
+    pub high: BTreeSet<usize>,
 }
 
 impl Counting {
@@ -40,7 +40,7 @@ impl Counting {
         young.retain(|&(_, set)| terms.sort(set).element() == Some(element));
         young.sort();
         let (mut sets, mut generations, mut numbers) =
-            (Vec::new(), Vec::new(), SortedMap::<(Fun, Vec<Value>), usize>::new());
+            (Vec::new(), Vec::new(), BTreeMap::<(Fun, Vec<Value>), usize>::new());
         for (generation, set) in young {
             numbers.entry(model.identity(terms, set)).or_insert_with(|| {
                 sets.push(set);
@@ -53,7 +53,7 @@ impl Counting {
                 .then(|| numbers.get(&model.identity(terms, set)).copied())
                 .flatten()
         });
-        let side = |positive: bool| -> SortedSet<usize> {
+        let side = |positive: bool| -> BTreeSet<usize> {
             let entries = rows.iter().flat_map(|row| &row.coefficients);
             entries
                 .filter_map(|(u, &k)| {

@@ -25,8 +25,7 @@ use crate::keys::Place;
 use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use combinations::{Combination, Key, Measure, Table};
 use constraints::Constraints;
-use heardof_lean::LeanSort;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// The largest numeral that is tried as a bound on summands.
@@ -60,7 +59,7 @@ impl Sums {
         }
 
         let mut factors = vec![1];
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let mut pending: Vec<Term> = clauses.list.iter().map(|clause| clause.matrix).collect();
         while let Some(term) = pending.pop() {
             if let TermNode::Int(k) | TermNode::Mul(k, _) = *terms.node(term)
@@ -135,7 +134,7 @@ impl Engine<'_> {
         if totals.is_empty() {
             return vec![];
         }
-        totals.lean_sort();
+        totals.sort();
 
         let mut measures: Vec<Measure> = vec![];
         for (_, term) in totals {
@@ -199,7 +198,7 @@ impl Engine<'_> {
     ) -> Vec<Key> {
         let known = relevant.terms.get(&sort).into_iter().flatten();
         let mut known: Vec<(u32, Term)> = known.map(|(term, own)| (*own, *term)).collect();
-        known.lean_sort();
+        known.sort();
 
         let mut keys = vec![];
         for (generation, term) in known {

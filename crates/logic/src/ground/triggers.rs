@@ -13,8 +13,7 @@ use super::model::{Key, Model, Value, application};
 use super::relevant::{Generations, Relevant, age_of_sum};
 use crate::clause::{Clause, Clauses};
 use crate::term::{Fun, Role, Term, TermNode, Terms};
-use heardof_lean::{SortedMap, SortedSet};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// By how many generations the terms of a conflict may exceed the level.
 const CONFLICTS_AHEAD: u32 = 2;
@@ -51,7 +50,7 @@ impl Triggers {
     pub fn look(
         &mut self,
         clauses: &Clauses,
-        done: &SortedSet<Instance>,
+        done: &BTreeSet<Instance>,
         mut scene: Scene<'_>,
     ) -> Option<Found> {
         let new = &clauses.list[self.patterns.len()..];
@@ -65,7 +64,7 @@ impl Triggers {
                 continue;
             }
 
-            let mut seen = SortedSet::new();
+            let mut seen = BTreeSet::new();
             for (_, terms) in done.range((number, vec![])..(number + 1, vec![])) {
                 seen.insert(terms.iter().map(|term| Some(scene.value(*term))).collect());
             }
@@ -108,7 +107,7 @@ fn generation(arguments: &[Argument]) -> u32 {
 }
 
 /// The relevant applications of each function, by the values of their arguments.
-type Applications = SortedMap<Key, SortedMap<Vec<Value>, Vec<Argument>>>;
+type Applications = BTreeMap<Key, BTreeMap<Vec<Value>, Vec<Argument>>>;
 
 /// A term for some variables of a clause.
 type Binding = Vec<Option<Argument>>;
@@ -127,7 +126,7 @@ impl Scene<'_> {
 
     fn applications(&mut self) -> Applications {
         let mut pending = Vec::from_iter(self.relevant.literals.iter().map(|(atom, _)| *atom));
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         while let Some(term) = pending.pop() {
             match *self.terms.node(term) {
                 _ if is_name(self.terms, term) && self.value(term) == 0 => {}
@@ -157,7 +156,7 @@ impl Scene<'_> {
         clause: &Clause,
         patterns: &Patterns,
         applications: &Applications,
-        mut seen: SortedSet<Vec<Option<Value>>>,
+        mut seen: BTreeSet<Vec<Option<Value>>>,
     ) -> Option<Vec<Vec<Argument>>> {
         let mut complete = vec![];
         let mut pending: Vec<Binding> = vec![vec![None; clause.variables.len()]];
@@ -174,7 +173,7 @@ impl Scene<'_> {
             let next = patterns.next(&binding);
             for pattern in &next {
                 for arguments in
-                    applications.get(&pattern.key).into_iter().flat_map(SortedMap::values)
+                    applications.get(&pattern.key).into_iter().flat_map(BTreeMap::values)
                 {
                     self.model.computed += MATCHING_WORK;
                     longer.extend(pattern.bind(&binding, arguments));
@@ -182,7 +181,7 @@ impl Scene<'_> {
             }
             if next.is_empty() {
                 let sort = self.terms.variable_sort(clause.variables[unbound]);
-                for term in self.relevant.terms.get(&sort).into_iter().flat_map(SortedMap::keys) {
+                for term in self.relevant.terms.get(&sort).into_iter().flat_map(BTreeMap::keys) {
                     let mut binding = binding.clone();
                     binding[unbound] = Some(self.argument(*term));
                     self.model.computed += MATCHING_WORK;
@@ -246,7 +245,7 @@ struct Patterns {
 impl Patterns {
     fn of(terms: &Terms, clause: &Clause, clauses: &Clauses) -> Patterns {
         let own_names = names(terms, clause);
-        let mut parts = SortedSet::new();
+        let mut parts = BTreeSet::new();
         let mut pending = vec![clause.matrix];
         while let Some(term) = pending.pop() {
             if !terms.facts(term).open || !parts.insert(term) {
@@ -340,7 +339,7 @@ fn names(terms: &Terms, clause: &Clause) -> Vec<Term> {
 }
 
 fn applications_in(terms: &Terms, formula: Term) -> Vec<Term> {
-    let mut parts = SortedSet::new();
+    let mut parts = BTreeSet::new();
     let mut pending = vec![formula];
     while let Some(term) = pending.pop() {
         if parts.insert(term) {

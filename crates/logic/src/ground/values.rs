@@ -21,8 +21,7 @@ use super::sets::Counting;
 use super::{Engine, Lemma, LemmaKey, Why, count};
 use crate::solver::SolverError;
 use crate::term::{Role, Sort, Term, TermNode};
-use heardof_lean::SortedSet;
-use heardof_lean::{LeanCollect, LeanSort};
+use std::collections::BTreeSet;
 
 /// The largest numeral up to which the members of a set of processes are named one by one.
 const MAX_NAMED: i64 = 3;
@@ -52,8 +51,8 @@ impl Engine<'_> {
         relevant: &Relevant,
         level: u32,
     ) -> Result<bool, SolverError> {
-        let elements: SortedSet<Sort> =
-            relevant.sets.keys().filter_map(|&set| self.terms.sort(set).element()).lean_collect();
+        let elements: BTreeSet<Sort> =
+            relevant.sets.keys().filter_map(|&set| self.terms.sort(set).element()).collect();
         for element in elements.into_iter().filter(|&e| e != Sort::Process) {
             let of = self.sets_of(element, model, relevant, level);
             let candidates = self.value_candidates(&of, model, relevant);
@@ -133,7 +132,7 @@ impl Engine<'_> {
         model: &mut Model,
         relevant: &Relevant,
     ) -> Vec<LemmaKey> {
-        let literals: SortedSet<(Term, bool)> = relevant.literals.iter().copied().lean_collect();
+        let literals: BTreeSet<(Term, bool)> = relevant.literals.iter().copied().collect();
         let mut inside: Vec<Vec<Option<bool>>> = Vec::new();
         for &set in &of.counting.sets {
             let members: Vec<Term> =
@@ -153,7 +152,7 @@ impl Engine<'_> {
                 };
                 // One term for each value: of those that are equal in the model, only one may be
                 // known to be in A.
-                let mut seen = SortedSet::new();
+                let mut seen = BTreeSet::new();
                 let exact = (0..of.known.len())
                     .filter(known)
                     .map(|e| of.known[e])
@@ -172,7 +171,7 @@ impl Engine<'_> {
                 }
             }
         }
-        found.lean_sort();
+        found.sort();
         found.into_iter().map(|(_, key)| key).collect()
     }
 

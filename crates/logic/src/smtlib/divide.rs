@@ -13,7 +13,7 @@
 
 use super::{Assertion, LARGEST_NUMBER, MOST_SUMMANDS};
 use crate::term::{Role, Sort, Term, TermNode, Terms};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The name of the function symbol that stands for quotients while a file is read, with the literal
 /// as its first argument.
@@ -48,11 +48,11 @@ pub(super) fn quotient(terms: &mut Terms, remainder: bool, a: Term, k: i64) -> T
 
 /// Rewrites the comparisons, and adds the definitions of what remains.
 pub(super) fn eliminate(terms: &mut Terms, assertions: &mut Vec<Assertion>) {
-    let mut memo = SortedMap::new();
+    let mut memo = BTreeMap::new();
     for assertion in assertions.iter_mut() {
         assertion.formula = rewrite(terms, assertion.formula, &mut memo);
     }
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let mut pending: Vec<Term> = assertions.iter().map(|a| a.formula).collect();
     while let Some(term) = pending.pop() {
         if !seen.insert(term) {
@@ -68,7 +68,7 @@ pub(super) fn eliminate(terms: &mut Terms, assertions: &mut Vec<Assertion>) {
     }
 }
 
-fn rewrite(terms: &mut Terms, term: Term, memo: &mut SortedMap<Term, Term>) -> Term {
+fn rewrite(terms: &mut Terms, term: Term, memo: &mut BTreeMap<Term, Term>) -> Term {
     if let Some(&done) = memo.get(&term) {
         return done;
     }
@@ -168,7 +168,7 @@ fn summands(terms: &Terms, factor: i64, term: Term, all: &mut Vec<(i64, Term)>) 
 }
 
 fn contains_quotient(terms: &Terms, term: Term) -> bool {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let mut pending = vec![term];
     while let Some(term) = pending.pop() {
         if as_quotient(terms, term).is_some() {

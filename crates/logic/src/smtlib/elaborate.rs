@@ -11,7 +11,7 @@ use super::{
 };
 use crate::sexp::{Place, Sexp, SexpKind};
 use crate::term::{Fun, Role, Terms, Var};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// How deep terms may be nested once definitions are put in place.
 const DEPTH: usize = 600;
@@ -36,7 +36,7 @@ enum Meaning {
 pub(super) struct Reader {
     pub(super) terms: Terms,
     pub(super) types: Types,
-    functions: SortedMap<String, Function>,
+    functions: BTreeMap<String, Function>,
     /// The names bound around the term being read, innermost last.
     scope: Vec<(String, Typed)>,
     depth: usize,
@@ -58,7 +58,7 @@ impl Reader {
         Reader {
             terms,
             types: Types::new(processes),
-            functions: SortedMap::new(),
+            functions: BTreeMap::new(),
             scope: Vec::new(),
             depth: 0,
             script,

@@ -10,8 +10,7 @@
 use super::{Result, wrong};
 use crate::sexp::{Place, Sexp};
 use crate::term::{Fun, Role, Sort, Term, Terms};
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// The type of a term.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -53,12 +52,12 @@ pub(super) type Selector = (usize, usize, usize);
 #[derive(Default)]
 pub(super) struct Types {
     processes: String,
-    sorts: SortedMap<String, Sort>,
+    sorts: BTreeMap<String, Sort>,
     pub(super) data: Vec<Datatype>,
     /// What a field is where the value was built by another constructor: an unspecified function of
     /// that constructor's fields.
-    elsewhere: SortedMap<(Type, Selector, usize, usize), Fun>,
-    junk: SortedMap<Sort, Fun>,
+    elsewhere: BTreeMap<(Type, Selector, usize, usize), Fun>,
+    junk: BTreeMap<Sort, Fun>,
 }
 
 impl Types {
@@ -107,9 +106,9 @@ impl Types {
 
     /// The type that an expression names.
     pub(super) fn read(&self, sexp: &Sexp) -> Result<Type> {
-        self.read_with(sexp, &SortedMap::new())
+        self.read_with(sexp, &BTreeMap::new())
     }
-    fn read_with(&self, sexp: &Sexp, parameters: &SortedMap<&str, Type>) -> Result<Type> {
+    fn read_with(&self, sexp: &Sexp, parameters: &BTreeMap<&str, Type>) -> Result<Type> {
         if let Some(name) = sexp.atom() {
             return match (name, parameters.get(name), self.sorts.get(name)) {
                 (_, Some(ty), _) => Ok(ty.clone()),
@@ -158,12 +157,8 @@ impl Types {
         constructor: usize,
     ) -> Result<Vec<Type>> {
         let datatype = &self.data[data];
-        let parameters = datatype
-            .parameters
-            .iter()
-            .map(String::as_str)
-            .zip(arguments.iter().cloned())
-            .lean_collect();
+        let parameters =
+            datatype.parameters.iter().map(String::as_str).zip(arguments.iter().cloned()).collect();
         datatype.constructors[constructor]
             .fields
             .iter()

@@ -7,7 +7,7 @@
 
 use crate::solver::Solver;
 use crate::term::{Sort, Symbol, Term, TermNode, Terms, Var};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// What has no text.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -16,8 +16,8 @@ pub struct Untranslated(pub Term);
 /// Writes terms of one [`Terms`]; remembers what has been defined.
 #[derive(Default)]
 pub struct Writer {
-    names: SortedMap<Term, String>,
-    uses: SortedMap<Term, u32>,
+    names: BTreeMap<Term, String>,
+    uses: BTreeMap<Term, u32>,
 }
 
 /// A sort; sets have none.

@@ -18,7 +18,7 @@ use super::{Prover, Refutation, Settings};
 use crate::smtlib::write::{Writer, declaration, sort};
 use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// With how many different cardinalities the axioms about two sets are still given.
@@ -65,7 +65,7 @@ pub fn refute(
     formulas: &[Term],
 ) -> Result<Refutation, SolverError> {
     let mut counting =
-        Counting { terms, named: SortedMap::new(), sets: Vec::new(), memo: SortedMap::new() };
+        Counting { terms, named: BTreeMap::new(), sets: Vec::new(), memo: BTreeMap::new() };
     let mut translated: Vec<Term> = formulas.iter().map(|&f| counting.translate(f)).collect();
     translated.extend(counting.axioms());
     if let Err(what) = pose(solver, terms, &translated) {
@@ -111,9 +111,9 @@ struct Named {
 struct Counting<'a> {
     terms: &'a mut Terms,
     /// By the set up to the names of its variables.
-    named: SortedMap<String, usize>,
+    named: BTreeMap<String, usize>,
     sets: Vec<Named>,
-    memo: SortedMap<Term, Term>,
+    memo: BTreeMap<Term, Term>,
 }
 
 impl Counting<'_> {

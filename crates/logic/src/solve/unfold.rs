@@ -8,7 +8,7 @@
 
 use crate::smtlib::Script;
 use crate::term::{Fun, Term, TermNode, Terms, Var};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// Puts all such definitions in place.
 pub(super) fn definitions(script: &mut Script) {
@@ -19,7 +19,7 @@ pub(super) fn definitions(script: &mut Script) {
         .find_map(|(k, a)| Some((k, definition(&script.terms, a.formula)?)))
     {
         script.assertions.remove(k);
-        let mut memo = SortedMap::new();
+        let mut memo = BTreeMap::new();
         for assertion in &mut script.assertions {
             assertion.formula = put(&mut script.terms, assertion.formula, &definition, &mut memo);
         }
@@ -59,7 +59,7 @@ fn put(
     terms: &mut Terms,
     term: Term,
     definition: &Definition,
-    memo: &mut SortedMap<Term, Term>,
+    memo: &mut BTreeMap<Term, Term>,
 ) -> Term {
     if let Some(&done) = memo.get(&term) {
         return done;

@@ -120,7 +120,7 @@ impl Terms {
         Facts { sort, ..facts }
     }
     fn free_variables(&self, node: &TermNode, children: &[Term]) -> Box<[Var]> {
-        let mut free = heardof_lean::SortedSet::new();
+        let mut free = std::collections::BTreeSet::new();
         if let TermNode::Var(v) = node {
             return [*v].into();
         }

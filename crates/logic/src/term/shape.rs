@@ -2,8 +2,7 @@
 //! variable before it is put below another binder of i.
 
 use super::{Term, TermNode, Terms, Var};
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 impl Terms {
     /// The parts of a conjunction; of a negated disjunction as well.
@@ -22,12 +21,12 @@ impl Terms {
     pub fn renamed(&mut self, t: Term) -> Term {
         // A variable may be free in one part and bound in another.
         let free = self.free(t).to_vec();
-        let mut map = free.into_iter().map(|v| self.var(v)).map(|v| (v, v)).lean_collect();
+        let mut map = free.into_iter().map(|v| self.var(v)).map(|v| (v, v)).collect();
         self.rename(t, &mut map)
     }
     /// The same formula, in which no binder has one of `variables`.
     pub(super) fn without_binders_of(&mut self, variables: &[Var], t: Term) -> Term {
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let mut pending = vec![t];
         while let Some(part) = pending.pop() {
             let Some((least, largest)) = self.bound_within(part) else { continue };
@@ -40,7 +39,7 @@ impl Terms {
         }
         t
     }
-    fn rename(&mut self, t: Term, map: &mut SortedMap<Term, Term>) -> Term {
+    fn rename(&mut self, t: Term, map: &mut BTreeMap<Term, Term>) -> Term {
         if let Some(done) = map.get(&t) {
             return *done;
         }
@@ -74,7 +73,8 @@ impl Terms {
         result
     }
     /// Removes the entries of the terms in which one of the variables is free, and returns them.
-    fn forget(&self, variables: &[Var], map: &mut SortedMap<Term, Term>) -> Vec<(Term, Term)> {
-        map.extract(|term, _| self.free(*term).iter().any(|v| variables.contains(v)))
+    fn forget(&self, variables: &[Var], map: &mut BTreeMap<Term, Term>) -> Vec<(Term, Term)> {
+        map.extract_if(.., |term, _| self.free(*term).iter().any(|v| variables.contains(v)))
+            .collect()
     }
 }

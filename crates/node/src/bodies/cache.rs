@@ -4,7 +4,7 @@
 
 use super::{Digest, MAX_BODY};
 use heardof_core::Pid;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// How many bodies are charged to one process. Together they have at most [`MAX_BODY`] bytes.
@@ -22,13 +22,13 @@ struct Cached {
     is_foreign: bool,
     used_at: u64,
     /// The peers that have sent it, named it, or were sent it.
-    holders: SortedSet<Pid>,
+    holders: BTreeSet<Pid>,
     /// How often each peer has named it.
-    uses: SortedMap<Pid, u8>,
+    uses: BTreeMap<Pid, u8>,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Cache(SortedMap<Digest, Cached>);
+pub(super) struct Cache(BTreeMap<Digest, Cached>);
 
 impl Cache {
     /// Adds a body. One that is known keeps its payer.

@@ -6,8 +6,8 @@
 
 use super::{Digest, Hash, MIN_BODY};
 use heardof_core::value::digest_bytes;
-use heardof_lean::SortedMap;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 #[derive(Clone)]
@@ -18,12 +18,12 @@ struct Entry {
 
 struct Table {
     /// By a fast digest. A collision only costs a copy, because the bytes are compared.
-    entries: SortedMap<u64, Entry>,
+    entries: BTreeMap<u64, Entry>,
     /// With so many entries, those of freed bodies are removed.
     purge_at: usize,
 }
 
-static TABLE: Mutex<Table> = Mutex::new(Table { entries: SortedMap::new(), purge_at: 0 });
+static TABLE: Mutex<Table> = Mutex::new(Table { entries: BTreeMap::new(), purge_at: 0 });
 
 /// These bytes, shared with an equal body if there is one.
 pub fn intern(bytes: Vec<u8>) -> Arc<Vec<u8>> {

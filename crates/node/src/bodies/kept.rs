@@ -4,8 +4,8 @@
 use super::packed::{self, Packed};
 use super::{Digest, Hash, find, with_digest};
 use heardof_core::Sort;
-use heardof_lean::SortedMap;
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 #[derive(Clone, Debug)]
@@ -17,13 +17,13 @@ pub(crate) enum KeptMessage {
 #[derive(Debug)]
 pub(crate) struct Split {
     packed: Vec<u8>,
-    bodies: SortedMap<Digest, Arc<Vec<u8>>>,
+    bodies: BTreeMap<Digest, Arc<Vec<u8>>>,
 }
 
 impl KeptMessage {
     /// Keeps a payload that begins with a value of this sort, without a copy of its bodies.
     pub(super) fn split(sort: &Sort, payload: &Arc<[u8]>, hash: Hash) -> KeptMessage {
-        let mut bodies = SortedMap::new();
+        let mut bodies = BTreeMap::new();
         let mut references = vec![];
         for range in find(sort, payload) {
             let (body, digest) = with_digest(&payload[range.clone()], hash);

@@ -31,7 +31,7 @@ use crate::InstanceId;
 use crate::injected_bug::{Bug, injected};
 use crate::storage::Owner;
 use files::Files;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use tree::{Change, FANOUT};
 use window::Window;
@@ -90,7 +90,7 @@ enum Backing {
 /// The finished instances of a process. After an error, the process has to stop.
 pub struct Decisions {
     backing: Backing,
-    uncommitted: SortedMap<InstanceId, Uncommitted>,
+    uncommitted: BTreeMap<InstanceId, Uncommitted>,
     uncommitted_bytes: usize,
     floor: Floor,
 }
@@ -110,7 +110,7 @@ impl Decisions {
     }
 
     fn new(backing: Backing, floor: Floor) -> Decisions {
-        Decisions { backing, uncommitted: SortedMap::new(), uncommitted_bytes: 0, floor }
+        Decisions { backing, uncommitted: BTreeMap::new(), uncommitted_bytes: 0, floor }
     }
 
     /// Checks that the store belongs to the log of the node. `has_entries` tells whether that log

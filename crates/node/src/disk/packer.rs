@@ -6,7 +6,7 @@ use crate::bodies::{self, Digest, Hash, packed};
 use crate::storage::{Entry, Log};
 use heardof_core::process::{Process, Rounds};
 use heardof_core::{Sort, Value};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// So many digests are remembered. A body that was forgotten is written again.
 const MAX_WRITTEN: usize = 4096;
@@ -21,7 +21,7 @@ pub struct Packer {
     /// Those of the messages that follow a state, by round of the phase.
     messages: Vec<Sort>,
     /// Bodies that the file has, or gets before any later record.
-    written: SortedSet<Digest>,
+    written: BTreeSet<Digest>,
     body_bytes: u64,
 }
 
@@ -33,14 +33,14 @@ impl Packer {
             state: <(P::Parameters, bool, Option<P::Request>, P)>::sort(),
             over: <(P::Parameters, P)>::sort(),
             messages: P::Rounds::messages(),
-            written: SortedSet::new(),
+            written: BTreeSet::new(),
             body_bytes: 0,
         }
     }
 
     /// The same for an empty file.
     pub(super) fn renewed(&self) -> Packer {
-        Packer { written: SortedSet::new(), body_bytes: 0, ..self.clone() }
+        Packer { written: BTreeSet::new(), body_bytes: 0, ..self.clone() }
     }
 
     /// The length of the bodies that it has written to the file.

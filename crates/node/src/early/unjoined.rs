@@ -9,7 +9,7 @@ use crate::InstanceId;
 use crate::limits::{UNJOINED_BYTES, UNJOINED_INSTANCES, UNJOINED_SECTIONS};
 use crate::wire::{Section, SectionKind};
 use heardof_core::Pid;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// A copy of a section.
 #[derive(PartialEq, Eq, Debug)]
@@ -38,9 +38,9 @@ struct Held {
 /// The sections of one sender.
 #[derive(Debug, Default)]
 struct Share {
-    instances: SortedMap<InstanceId, Held>,
+    instances: BTreeMap<InstanceId, Held>,
     /// The same instances, in the order of their first sections.
-    arrivals: SortedMap<u64, InstanceId>,
+    arrivals: BTreeMap<u64, InstanceId>,
     bytes: usize,
 }
 

@@ -13,8 +13,7 @@ use crate::wire::{CHECKSUM, HEADER, SECTION_HEADER};
 use heardof_core::process::{Process, Round, RoundVisitor, Rounds};
 use heardof_core::value::{Value, encoded};
 use heardof_core::{Datum, Mailbox, Phase, Pid, Sort};
-use heardof_lean::SortedMap;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 /// The longest payload that fits into a frame, in bytes.
 const MAX_PAYLOAD: usize = MAX_FRAME - HEADER - SECTION_HEADER - CHECKSUM;
@@ -81,7 +80,7 @@ pub struct Forger {
     /// By round of the phase: recent genuine payloads, with their instances.
     templates: Vec<VecDeque<(InstanceId, Vec<u8>)>>,
     /// Huge payloads, by round of the phase and number of elements.
-    huge: SortedMap<(usize, u64), Vec<u8>>,
+    huge: BTreeMap<(usize, u64), Vec<u8>>,
     /// `None` if the algorithm has none.
     pub(super) signatures: Option<Signatures>,
     decode: Decoder,
@@ -98,7 +97,7 @@ impl Forger {
             sorts: P::Rounds::messages(),
             state: P::sort(),
             templates: vec![VecDeque::new(); P::Rounds::len()],
-            huge: SortedMap::new(),
+            huge: BTreeMap::new(),
             signatures: None,
             decode: |k, payload| P::Rounds::visit(k, &mut Default::default(), Decode(payload)),
             encode: |k, message| P::Rounds::visit(k, &mut Default::default(), Encode(message)),

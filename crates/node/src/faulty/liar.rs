@@ -14,7 +14,7 @@ use crate::wire::{Header, Section, SectionKind};
 use crate::{Config, InstanceId};
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// For how many pairs of instance and peer the round is remembered. The lowest instances are
 /// forgotten first.
@@ -32,8 +32,8 @@ pub(super) struct Liar {
     pub(super) forger: Forger,
     outgoing: Outgoing,
     /// The highest round in which each correct peer was seen.
-    reached: SortedMap<(InstanceId, Pid), u64>,
-    times: SortedMap<Lie, u64>,
+    reached: BTreeMap<(InstanceId, Pid), u64>,
+    times: BTreeMap<Lie, u64>,
 }
 
 impl Liar {
@@ -51,8 +51,8 @@ impl Liar {
             behaviour,
             forger,
             outgoing: Outgoing::new(header),
-            reached: SortedMap::new(),
-            times: SortedMap::new(),
+            reached: BTreeMap::new(),
+            times: BTreeMap::new(),
         }
     }
 

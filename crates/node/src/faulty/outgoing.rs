@@ -7,8 +7,7 @@
 use crate::limits::{MAX_FRAME, MAX_MESSAGES_PER_FRAME};
 use crate::wire::{self, CHECKSUM, HEADER, Header, Section};
 use heardof_core::Pid;
-use heardof_lean::SortedMap;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 // A frame of sections without payloads is within the limit of messages.
 const _: () = assert!(MAX_FRAME / wire::SECTION_HEADER <= MAX_MESSAGES_PER_FRAME);
@@ -17,13 +16,13 @@ pub(super) struct Outgoing {
     header: Header,
     now: u64,
     /// Encoded sections, by the time at which they are due and by receiver.
-    sections: SortedMap<(u64, Pid), VecDeque<Vec<u8>>>,
+    sections: BTreeMap<(u64, Pid), VecDeque<Vec<u8>>>,
     hellos: Vec<(Pid, Vec<u8>)>,
 }
 
 impl Outgoing {
     pub(super) fn new(header: Header) -> Outgoing {
-        Outgoing { header, now: 0, sections: SortedMap::new(), hellos: vec![] }
+        Outgoing { header, now: 0, sections: BTreeMap::new(), hellos: vec![] }
     }
 
     pub(super) fn advance(&mut self, now: u64) {

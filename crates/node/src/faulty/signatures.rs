@@ -6,7 +6,7 @@
 use crate::evidence::{Evidence, Keys};
 use crate::{Config, InstanceId};
 use heardof_core::{Datum, Sort};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// For how many instances signatures are kept. The lowest ones are forgotten first.
@@ -18,7 +18,7 @@ pub(super) struct Signatures {
     faulty: usize,
     statement: Sort,
     pub(super) keys: Option<Arc<dyn Keys>>,
-    stores: SortedMap<InstanceId, Evidence>,
+    stores: BTreeMap<InstanceId, Evidence>,
 }
 
 impl Signatures {
@@ -28,7 +28,7 @@ impl Signatures {
             faulty,
             statement,
             keys: None,
-            stores: SortedMap::new(),
+            stores: BTreeMap::new(),
         }
     }
 

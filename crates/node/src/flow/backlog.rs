@@ -8,8 +8,7 @@ use crate::limits::{MAX_LANE_BYTES, MAX_MESSAGES_PER_FRAME};
 use crate::send_queues::ROOM;
 use crate::signal::Signal;
 use crate::wire::{self, SECTION_HEADER, Section, SectionKind};
-use heardof_lean::SortedMap;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 /// Beyond so many bytes, the oldest sections are lost.
 const MAX_BYTES: usize = 2 * MAX_LANE_BYTES;
@@ -37,7 +36,7 @@ struct Message {
 pub(super) struct Backlog {
     held: VecDeque<Held>,
     bytes: usize,
-    messages: SortedMap<Key, Message>,
+    messages: BTreeMap<Key, Message>,
     /// The last round that the receiver is known to have finished, of a long-lived instance.
     finished: Option<Key>,
 }

@@ -12,7 +12,7 @@ use crate::storage::{MOVED, Owner};
 use crate::wire::{Header, Section};
 use heardof_core::Pid;
 use heardof_core::process::Process;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 impl<P: Process> Node<P> {
     /// Leaves the finished instances to the application's keeper. The node keeps each one until it
@@ -39,7 +39,7 @@ impl<P: Process> Node<P> {
     /// keeper must know durably that they never start again.
     pub fn remove_instances(&mut self, now: u64, instances: &[InstanceId], app: &mut dyn App<P>) {
         self.begin(now);
-        let mut places = SortedSet::new();
+        let mut places = BTreeSet::new();
         for instance in instances {
             if let Some(place) = self.place_of(*instance) {
                 self.event(now, place, app, |instance, turn| instance.abandon(turn));

@@ -13,7 +13,7 @@ use heardof_core::ir::Speaks;
 use heardof_core::ir::adversary::{Choices, is_calm};
 use heardof_core::machine::{Stuck, Subject};
 use heardof_core::{Datum, Pid, Progress};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// With larger numbers in states or in the source, an overflow may be one of 64 bits, which the
 /// prover assumes not to happen.
@@ -50,7 +50,7 @@ pub(super) struct Comparer<'c, 'a, 's> {
     /// Draws the steps that formulas must reject; `None` if that is not checked.
     sampler: Option<&'c mut Sampler<'s>>,
     /// The evaluator's results, by specification function and index of the (first) state.
-    results: SortedMap<(usize, usize), Result<bool, Stuck>>,
+    results: BTreeMap<(usize, usize), Result<bool, Stuck>>,
 }
 
 impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
@@ -66,7 +66,7 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
             universe,
             evaluator,
             sampler,
-            results: SortedMap::new(),
+            results: BTreeMap::new(),
         }
     }
 

@@ -25,7 +25,7 @@ use super::plan::Plan;
 use super::window::{Reading, Window};
 use crate::lower::record::{Aspect, CODE, Meaning, Nested};
 use crate::term::{self, Fun, Sort, Term, TermNode, Terms, Var};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::rc::Rc;
 
@@ -109,7 +109,7 @@ pub(super) struct Evaluator<'a> {
     bindings: Vec<Option<Binding>>,
     /// Outermost first.
     ranges: Vec<Range>,
-    intervals: SortedMap<(Var, Term, bool), Rc<Interval>>,
+    intervals: BTreeMap<(Var, Term, bool), Rc<Interval>>,
     /// With collections: the numbers of the window's result, which the universe lacks.
     pub(super) of_result: Vec<i64>,
     /// With collections: the values that variables over numbers have taken. They are the last
@@ -117,7 +117,7 @@ pub(super) struct Evaluator<'a> {
     pub(super) visited: Vec<i64>,
     /// The sets of numbers; the value of one is its index.
     sets: Vec<Vec<i64>>,
-    set_indices: SortedMap<Vec<i64>, i64>,
+    set_indices: BTreeMap<Vec<i64>, i64>,
     pub(super) choices: Vec<Choice>,
     unfolded: recursion::Unfolded,
     /// The choices that the current result depends on.
@@ -139,11 +139,11 @@ impl<'a> Evaluator<'a> {
             memo: vec![Memo::default(); plan.terms.len()],
             bindings: vec![],
             ranges: vec![],
-            intervals: SortedMap::new(),
+            intervals: BTreeMap::new(),
             of_result: vec![],
             visited: vec![],
             sets: vec![],
-            set_indices: SortedMap::new(),
+            set_indices: BTreeMap::new(),
             choices: vec![],
             unfolded: recursion::Unfolded::default(),
             depends_on: 0,

@@ -14,7 +14,7 @@ use heardof_core::ir::components::is_generated;
 use heardof_core::ir::sorts::Ty;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::typed::{Builtin, Effects, Expr, NewOp, Node, SetOp, Typed};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 /// The evaluator cannot be interrupted, so systems are kept so small that nested closures take at
@@ -56,7 +56,7 @@ pub(super) struct Plan<'a> {
     pub(super) without_counterpart: Vec<String>,
     /// By the number of the symbol.
     meanings: Vec<Option<&'a Meaning>>,
-    definitions: SortedMap<Fun, Vec<Definition>>,
+    definitions: BTreeMap<Fun, Vec<Definition>>,
     /// The definitions of the states of loops, by the number of the symbol.
     pub(super) recursions: Vec<Option<Recursion>>,
     /// The numbers in the algorithm's source, in order.
@@ -94,7 +94,7 @@ impl<'a> Plan<'a> {
             items: vec![],
             without_counterpart: vec![],
             meanings,
-            definitions: SortedMap::new(),
+            definitions: BTreeMap::new(),
             recursions: recursions(terms, record),
             literals: program.map(literals).unwrap_or_default(),
             has_requests: program.is_some_and(reads_requests),
@@ -236,7 +236,7 @@ impl<'a> Plan<'a> {
 
     /// The facts that conditions assume, except the axioms that are checked together with a step.
     fn facts(&self, conditions: &[&Condition], translations: &[Item<'a>]) -> Vec<Item<'a>> {
-        let mut assumed: SortedSet<Term> =
+        let mut assumed: BTreeSet<Term> =
             conditions.iter().flat_map(|c| &c.hypotheses).map(|h| h.formula).collect();
         translations
             .iter()
@@ -262,7 +262,7 @@ impl<'a> Plan<'a> {
     /// The axioms of the auxiliary symbols in the formulas, and of those in these axioms, in the
     /// order of their creation.
     fn axioms(&self, formulas: &[Term]) -> Vec<&'a Fact> {
-        let (mut found, mut pending) = (SortedSet::new(), formulas.to_vec());
+        let (mut found, mut pending) = (BTreeSet::new(), formulas.to_vec());
         while !pending.is_empty() {
             let axioms =
                 self.terms.occurring(&pending).into_iter().flat_map(|fun| self.definitions(fun));
@@ -289,14 +289,14 @@ impl<'a> Plan<'a> {
             }
             _ => None,
         };
-        let copies: SortedSet<usize> =
+        let copies: BTreeSet<usize> =
             self.terms.occurring(&all).into_iter().filter_map(copy).collect();
         copies.first().copied().unwrap_or(0)..=copies.last().copied().unwrap_or(0)
     }
 
     /// The names of the hypotheses and goals that no item contains.
     fn unlisted(&self, conditions: &[&Condition]) -> Vec<String> {
-        let mut listed: SortedSet<Term> = SortedSet::new();
+        let mut listed: BTreeSet<Term> = BTreeSet::new();
         for item in &self.items {
             listed.extend(item.conjunctions.iter().flatten().chain(&item.obligations));
             listed.extend(item.axioms.iter().map(|axiom| axiom.formula));
@@ -345,7 +345,7 @@ fn parameters(terms: &Terms, axiom: &Fact) -> Vec<Var> {
     let variable = |argument: &Term| {
         outermost.iter().copied().find(|v| *terms.node(*argument) == TermNode::Var(*v))
     };
-    let (mut seen, mut pending) = (SortedSet::new(), vec![*body]);
+    let (mut seen, mut pending) = (BTreeSet::new(), vec![*body]);
     while let Some(term) = pending.pop() {
         if let TermNode::App(fun, arguments) = terms.node(term)
             && *fun == axiom.about
@@ -376,7 +376,7 @@ fn is_in_collection(meaning: &Meaning) -> bool {
 
 /// The numbers in the source, in order.
 pub fn literals(program: &Typed) -> Vec<u64> {
-    let mut found = SortedSet::new();
+    let mut found = BTreeSet::new();
     for body in bodies(program) {
         body.walk(&mut |e| found.extend(if let Node::Nat(k) = e.node { Some(k) } else { None }));
     }
@@ -386,7 +386,7 @@ pub fn literals(program: &Typed) -> Vec<u64> {
 /// How deeply closures and loops are nested, through calls. Each level may iterate over the
 /// processes.
 pub fn nesting(program: &Typed, bodies: &[&Expr]) -> usize {
-    fn of(program: &Typed, e: &Expr, helpers: &mut SortedMap<usize, usize>) -> usize {
+    fn of(program: &Typed, e: &Expr, helpers: &mut BTreeMap<usize, usize>) -> usize {
         let inner =
             e.children().into_iter().map(|child| of(program, child, helpers)).max().unwrap_or(0);
         match &e.node {
@@ -406,6 +406,6 @@ pub fn nesting(program: &Typed, bodies: &[&Expr]) -> usize {
             _ => inner,
         }
     }
-    let mut helpers = SortedMap::new();
+    let mut helpers = BTreeMap::new();
     bodies.iter().map(|body| of(program, body, &mut helpers)).max().unwrap_or(0)
 }

@@ -14,7 +14,6 @@ use crate::term::{Fun, Sort};
 use heardof_core::context::Coin;
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Phase, Pid, Set};
-use heardof_lean::LeanCollect;
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::ops::RangeInclusive;
@@ -40,7 +39,7 @@ impl Universe {
     pub(super) fn of(run: &Run<'_>, has_collections: bool) -> Universe {
         let last_phase = (run.first_round + run.states.len()) / run.rounds_per_phase();
         let (mut numbers, mut phases) =
-            (BTreeSet::new(), (0..=last_phase as i64).lean_collect::<BTreeSet<i64>>());
+            (BTreeSet::new(), (0..=last_phase as i64).collect::<BTreeSet<i64>>());
         for state in run.states.iter().flat_map(|system| &system.now).chain(&run.first) {
             scalars(state, &mut |part| match part {
                 Datum::Phase(_) => phases.extend(scalar(part).ok()),

@@ -5,7 +5,6 @@
 //! simplified by the earlier ones.
 
 use crate::term::{Sort, Term, TermNode, Terms};
-use heardof_lean::SortedMap;
 use std::collections::BTreeMap;
 
 /// A formula with the number of the fact that it is a part of.
@@ -18,7 +17,7 @@ pub(super) fn told(
     mut pending: Vec<Part>,
     kept: &dyn Fn(usize) -> bool,
 ) -> Vec<Part> {
-    let mut known: SortedMap<TermNode, bool> = SortedMap::new();
+    let mut known: BTreeMap<TermNode, bool> = BTreeMap::new();
     let mut told = Vec::new();
     loop {
         let mut next = None;
@@ -44,7 +43,7 @@ pub(super) fn told(
     told
 }
 
-fn simplified(terms: &mut Terms, formula: Term, known: &SortedMap<TermNode, bool>) -> Term {
+fn simplified(terms: &mut Terms, formula: Term, known: &BTreeMap<TermNode, bool>) -> Term {
     terms.replace(formula, &mut BTreeMap::new(), &|terms, node| {
         known.get(node).map(|&value| terms.bool(value))
     })
@@ -55,7 +54,7 @@ fn enter(
     terms: &Terms,
     formula: Term,
     positive: bool,
-    known: &mut SortedMap<TermNode, bool>,
+    known: &mut BTreeMap<TermNode, bool>,
 ) -> bool {
     let node = terms.node(formula);
     match node {
@@ -72,5 +71,5 @@ fn enter(
     }
 }
 fn is_literals(terms: &Terms, list: &[Term]) -> bool {
-    list.iter().all(|&part| enter(terms, part, true, &mut SortedMap::new()))
+    list.iter().all(|&part| enter(terms, part, true, &mut BTreeMap::new()))
 }

@@ -23,26 +23,26 @@ use heardof_core::ir::adversary::is_calm;
 use heardof_core::ir::components::Contract;
 use heardof_core::ir::{Boundary, Pos, Speaks, SpecKind};
 use heardof_core::typed::Typed;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The conditions of an algorithm while they are put together.
 pub(super) struct Assembly<'a> {
     pub(super) world: World<'a>,
     pub(super) algorithm: &'a Typed,
-    specs: SortedMap<(usize, When), (Lowered<Term>, Vec<Obligation>)>,
-    relations: SortedMap<(usize, usize), Lowered<Relation>>,
+    specs: BTreeMap<(usize, When), (Lowered<Term>, Vec<Obligation>)>,
+    relations: BTreeMap<(usize, usize), Lowered<Relation>>,
     pub(super) conditions: Vec<Condition>,
     pub(super) assumed: Vec<String>,
     pub(super) coverage: Coverage,
     /// The specification functions that were the goal of a condition, apart from those about
     /// definedness.
-    pub(super) claimed: SortedSet<usize>,
+    pub(super) claimed: BTreeSet<usize>,
     /// The conditions that assume invariants of their first state, each with the round that follows
     /// this state.
-    pub(super) boundaries: SortedMap<String, usize>,
+    pub(super) boundaries: BTreeMap<String, usize>,
     pub(super) dependencies: Dependencies,
     /// The first rounds of the components whose input is shown to be defined before that round.
-    pub(super) defined_inputs: SortedSet<usize>,
+    pub(super) defined_inputs: BTreeSet<usize>,
 }
 
 /// A condition's parts as far as they are known.
@@ -50,7 +50,7 @@ pub(super) struct Assembly<'a> {
 pub(super) struct Draft {
     pub(super) hypotheses: Vec<Hypothesis>,
     /// Why each of them is true, by its formula.
-    bases: SortedMap<Term, Basis>,
+    bases: BTreeMap<Term, Basis>,
     /// What its conditions establish, if they are about the algorithm and not about one claim.
     conclusion: Option<Conclusion>,
     /// What is assumed in the text and has no formula.
@@ -119,12 +119,12 @@ impl<'a> Assembly<'a> {
             claimed,
             boundaries,
             dependencies: Dependencies::default(),
-            defined_inputs: SortedSet::new(),
+            defined_inputs: BTreeSet::new(),
         }
     }
 
     pub(super) fn finish(self) -> (Problem, Coverage) {
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let uncovered = self
             .coverage
             .gaps
@@ -473,8 +473,8 @@ impl<'a> Assembly<'a> {
     pub(super) fn add_facts(&mut self, condition: &mut Condition, boundary: usize) -> Lowered<()> {
         let formulas: Vec<Term> =
             condition.hypotheses.iter().map(|h| h.formula).chain([condition.goal]).collect();
-        let mut symbols = SortedSet::new();
-        let mut seen = SortedSet::new();
+        let mut symbols = BTreeSet::new();
+        let mut seen = BTreeSet::new();
         formulas.into_iter().for_each(|t| mentioned(&self.world.terms, t, &mut seen, &mut symbols));
         for step in 0..self.world.steps() {
             self.halting(step)?;
@@ -710,7 +710,7 @@ fn checked_without_quantifiers(terms: &mut Terms, formula: Term) -> Lowered<Term
 }
 
 /// The symbols in a term.
-fn mentioned(terms: &Terms, t: Term, seen: &mut SortedSet<Term>, out: &mut SortedSet<Fun>) {
+fn mentioned(terms: &Terms, t: Term, seen: &mut BTreeSet<Term>, out: &mut BTreeSet<Fun>) {
     if !seen.insert(t) {
         return;
     }

@@ -6,7 +6,7 @@
 
 use crate::condition::Condition;
 use crate::term::Term;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What some conditions establish together. A number is a round of the phase.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -61,11 +61,11 @@ impl Basis {
 pub(super) struct Dependencies {
     /// For each conclusion: what its conditions assume of the same step, each with a condition and
     /// the label of a hypothesis.
-    needs: SortedMap<Conclusion, SortedMap<Conclusion, (String, String)>>,
+    needs: BTreeMap<Conclusion, BTreeMap<Conclusion, (String, String)>>,
     /// The conclusion of each condition, by its name.
-    conclusions: SortedMap<String, Conclusion>,
+    conclusions: BTreeMap<String, Conclusion>,
     /// The axioms that hold only if a conclusion does.
-    axioms: SortedMap<Term, Conclusion>,
+    axioms: BTreeMap<Term, Conclusion>,
 }
 
 /// Why the conditions are no proof, even if all of them are valid.
@@ -88,7 +88,7 @@ impl Dependencies {
         &mut self,
         condition: &Condition,
         conclusion: Conclusion,
-        bases: &SortedMap<Term, Basis>,
+        bases: &BTreeMap<Term, Basis>,
     ) {
         self.conclusions.insert(condition.name.clone(), conclusion);
         for hypothesis in &condition.hypotheses {
@@ -127,13 +127,13 @@ impl Dependencies {
         }
 
         // What remains needs something that remains.
-        let mut open = SortedSet::from_iter(self.needs.keys().copied());
-        let open_need = |open: &SortedSet<Conclusion>, conclusion: &Conclusion| {
+        let mut open = BTreeSet::from_iter(self.needs.keys().copied());
+        let open_need = |open: &BTreeSet<Conclusion>, conclusion: &Conclusion| {
             self.needs[conclusion].iter().find(|(needed, _)| open.contains(needed))
         };
         loop {
             let blocked = open.iter().filter(|own| open_need(&open, own).is_some());
-            let blocked = SortedSet::from_iter(blocked.copied());
+            let blocked = BTreeSet::from_iter(blocked.copied());
             if std::mem::replace(&mut open, blocked).len() == open.len() {
                 break;
             }
@@ -192,7 +192,7 @@ mod tests {
                 steps: vec![],
                 missing: vec![],
             };
-            let bases = SortedMap::from([(formula, Basis::Step(vec![claim(*to)]))]);
+            let bases = BTreeMap::from([(formula, Basis::Step(vec![claim(*to)]))]);
             dependencies.add(&condition, claim(*from), &bases);
         }
         dependencies.check(&[]).map_err(|flaw| flaw.to_string())

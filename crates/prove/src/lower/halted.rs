@@ -24,7 +24,7 @@ use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::transfer::forwarding_terminates;
 use heardof_core::typed::{Effects, Function};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// When a predicate has its best chance.
 enum Best {
@@ -138,7 +138,7 @@ impl Assembly<'_> {
     /// Whether the axioms of the aggregates in a formula, or of those in these axioms, speak of
     /// heard-of sets.
     fn has_axiom_about(&self, formula: Term, heard: &Heard) -> bool {
-        let (terms, mut found, mut pending) = (&self.world.terms, SortedSet::new(), vec![formula]);
+        let (terms, mut found, mut pending) = (&self.world.terms, BTreeSet::new(), vec![formula]);
         while !pending.is_empty() {
             let symbols = terms.occurring(&pending);
             let facts = self.world.facts.iter().filter(|fact| {

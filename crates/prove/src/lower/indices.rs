@@ -15,8 +15,7 @@ use crate::condition::{Condition, Hypothesis};
 use crate::origin::Origin;
 use crate::term::linear::linear;
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
-use heardof_lean::{SortedMap, SortedSet};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The origin of these laws.
 pub(crate) const INDEX_LAW: Origin<'static> = Origin::Axiom("indices");
@@ -38,7 +37,7 @@ impl Assembly<'_> {
             return;
         }
 
-        let mut laws = SortedMap::new();
+        let mut laws = BTreeMap::new();
         let mut extend = |condition: &mut Condition| {
             for bound in world.bounds(about, condition) {
                 let terms = &mut world.terms;
@@ -66,14 +65,14 @@ impl World<'_> {
     }
 
     /// The bounds whose laws a condition may need.
-    fn bounds(&self, index: Fun, condition: &Condition) -> SortedSet<Bound> {
+    fn bounds(&self, index: Fun, condition: &Condition) -> BTreeSet<Bound> {
         let terms = &self.terms;
         let (axioms, stated): (Vec<&Hypothesis>, Vec<&Hypothesis>) =
             condition.hypotheses.iter().partition(|h| matches!(h.origin(), Origin::Axiom(_)));
         let stated = Vec::from_iter(stated.iter().map(|h| h.formula).chain([condition.goal]));
         let parts = subterms(terms, &stated);
 
-        let mut bounds = SortedSet::new();
+        let mut bounds = BTreeSet::new();
         let mut counts = false;
         for &part in &parts {
             bounds.extend(self.compared(index, part));
@@ -154,8 +153,8 @@ fn is_comparison(terms: &Terms, atom: Term) -> bool {
     }
 }
 
-fn subterms(terms: &Terms, formulas: &[Term]) -> SortedSet<Term> {
-    let mut seen = SortedSet::new();
+fn subterms(terms: &Terms, formulas: &[Term]) -> BTreeSet<Term> {
+    let mut seen = BTreeSet::new();
     let mut pending = formulas.to_vec();
     while let Some(term) = pending.pop() {
         if seen.insert(term) {

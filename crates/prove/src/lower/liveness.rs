@@ -24,7 +24,7 @@ use crate::name::Topic;
 use crate::origin::Origin;
 use crate::requirement::{Subject, claims};
 use heardof_core::ir::{EVENTUALLY_ALWAYS, SpecKind};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// How many good phases in a row must reach termination if there are no stages: one to recover from
 /// bad phases, and one to finish.
@@ -47,7 +47,7 @@ impl Assembly<'_> {
     }
 
     /// The stages that have a progress predicate. Stages are numbered from 1.
-    pub(super) fn stages(&self) -> SortedSet<usize> {
+    pub(super) fn stages(&self) -> BTreeSet<usize> {
         let stages = self.algorithm.specs.iter().filter_map(|s| match s.kind {
             SpecKind::Progress { stage, .. } if stage > 0 => Some(stage),
             _ => None,
@@ -56,13 +56,13 @@ impl Assembly<'_> {
     }
 
     /// The stages whose good phases the proof of termination assumes.
-    pub(super) fn good_stages(&self) -> SortedSet<usize> {
+    pub(super) fn good_stages(&self) -> BTreeSet<usize> {
         let (stages, terminates) =
             (self.stages(), !self.of_kind(|kind| *kind == SpecKind::Termination).is_empty());
         let needs_no_stages =
             self.algorithm.source.has_consecutive_good_phases() || !self.terminating().is_empty();
         if stages.is_empty() && terminates && needs_no_stages {
-            SortedSet::from([1])
+            BTreeSet::from([1])
         } else {
             stages
         }

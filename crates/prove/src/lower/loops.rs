@@ -36,8 +36,8 @@ use heardof_core::Sort as Data;
 use heardof_core::ir::sorts::Ty;
 use heardof_core::ir::{Op, Pos};
 use heardof_core::typed::{Effects, Expr, Loop, Node, Variable};
-use heardof_lean::SortedSet;
 use recurrence::Recurrence;
+use std::collections::BTreeSet;
 use valid::{Theory, is_valid};
 
 /// A loop without a closed form is unrolled up to this literal number of items.
@@ -493,9 +493,9 @@ impl<'w, 'a> Eval<'w, 'a> {
     /// Whether the formulas depend on a symbol whose axiom reads a cell. Such a symbol would need
     /// another value in each iteration.
     fn has_axiom_about(&self, cells: &Cells, mut formulas: Vec<Term>) -> bool {
-        let (terms, mut seen) = (&self.world.terms, SortedSet::new());
+        let (terms, mut seen) = (&self.world.terms, BTreeSet::new());
         while !formulas.is_empty() {
-            let new: SortedSet<Fun> = terms
+            let new: BTreeSet<Fun> = terms
                 .occurring(&formulas)
                 .into_iter()
                 .filter(|symbol| seen.insert(*symbol))

@@ -11,7 +11,7 @@ use super::symbols::{Length, Symbols};
 use super::world::{Helper, World};
 use crate::term::Fun;
 use heardof_core::Sort as Data;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 pub(crate) use super::lattice::lattices;
 pub(crate) use super::nested::{Aspect, CODE, Nested, Row, Shape};
@@ -125,7 +125,7 @@ pub(crate) enum Leaf {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Record {
     pub(crate) sources: Sources,
-    pub(crate) meanings: SortedMap<Fun, Meaning>,
+    pub(crate) meanings: BTreeMap<Fun, Meaning>,
     pub(crate) facts: Vec<Fact>,
 }
 
@@ -137,7 +137,7 @@ impl World<'_> {
 
     /// The record of the lowering so far.
     pub(super) fn record(&self) -> Record {
-        let mut meanings = SortedMap::new();
+        let mut meanings = BTreeMap::new();
         let mut parts =
             |of: Whole, symbols: &Symbols| describe(symbols, of, &mut vec![], &mut meanings);
         parts(Whole::Parameters, &self.parameters);
@@ -211,7 +211,7 @@ fn describe(
     symbols: &Symbols,
     of: Whole,
     path: &mut Vec<Selector>,
-    meanings: &mut SortedMap<Fun, Meaning>,
+    meanings: &mut BTreeMap<Fun, Meaning>,
 ) {
     let (own, inner): (Option<_>, Vec<(Selector, &Symbols)>) = match symbols {
         Symbols::Unit | Symbols::Nothing | Symbols::Unknown(_) => (None, vec![]),

@@ -7,7 +7,7 @@
 use crate::injected_bug::{Bug, injected};
 use crate::term::linear::difference;
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// `t` where all of `known` hold.
 pub(super) fn under(terms: &mut Terms, known: &[Term], t: Term) -> Term {
@@ -51,7 +51,7 @@ pub(super) fn under(terms: &mut Terms, known: &[Term], t: Term) -> Term {
 /// The set that has an element because of the comparison `t`: what it is compared with is not
 /// negative. That sizes and `naturals` are not; other symbols of integers may be, as the one of an
 /// option that is none.
-pub(super) fn non_empty(terms: &Terms, naturals: &SortedSet<Fun>, t: Term) -> Option<Term> {
+pub(super) fn non_empty(terms: &Terms, naturals: &BTreeSet<Fun>, t: Term) -> Option<Term> {
     let (sum, constant, strict) = difference(terms, t)?;
     let natural = |t: &Term| match terms.node(*t) {
         TermNode::Card(_) => true,
@@ -99,10 +99,10 @@ pub(super) fn mentions(terms: &Terms, t: Term, wanted: &dyn Fn(Term) -> bool) ->
         terms: &Terms,
         t: Term,
         wanted: &dyn Fn(Term) -> bool,
-        seen: &mut SortedSet<Term>,
+        seen: &mut BTreeSet<Term>,
     ) -> bool {
         seen.insert(t)
             && (wanted(t) || terms.children(t).into_iter().any(|c| search(terms, c, wanted, seen)))
     }
-    search(terms, t, wanted, &mut SortedSet::new())
+    search(terms, t, wanted, &mut BTreeSet::new())
 }

@@ -3,7 +3,7 @@
 use super::nested::{Row, Shape};
 use crate::term::{Fun, Term, Var};
 use heardof_core::ir::Pos;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// A round boundary.
@@ -155,16 +155,16 @@ pub(crate) struct Sources {
     pub(crate) revision: Revision,
     /// The laws of `indices`. Unlike other facts, they are not assumed with their symbol.
     pub(crate) index_laws: Vec<Fact>,
-    pub(crate) translated: SortedMap<Source, Translated>,
+    pub(crate) translated: BTreeMap<Source, Translated>,
     pub(crate) codings: Vec<Coding>,
     /// Each goal, with the conjuncts that are the goals of its conditions.
     pub(crate) splits: Vec<(Term, Vec<Term>)>,
     /// The goals that are conjunctions of obligations.
-    pub(crate) merged: SortedSet<Term>,
+    pub(crate) merged: BTreeSet<Term>,
     /// Premises about the phase, and translations under them.
-    pub(crate) guarded: SortedSet<Term>,
+    pub(crate) guarded: BTreeSet<Term>,
     /// The rounds of components, whose formulas leave out what the component computes.
-    pub(crate) abstracted: SortedSet<Source>,
+    pub(crate) abstracted: BTreeSet<Source>,
     /// Inner loops come before outer ones.
     pub(crate) inductions: Vec<Induction>,
     /// The symbols that their axioms do not determine, each with the operation that it stands for.

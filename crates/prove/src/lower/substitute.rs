@@ -12,17 +12,17 @@
 use super::reserved::Reserved;
 use crate::term::linear::linear;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// Terms for variables. What several terms share, their results share as well.
 pub(super) struct Substitution {
     binding: Vec<(Var, Term)>,
-    done: SortedMap<Term, Term>,
+    done: BTreeMap<Term, Term>,
 }
 
 impl Substitution {
     pub(super) fn new(binding: &[(Var, Term)]) -> Substitution {
-        Substitution { binding: binding.to_vec(), done: SortedMap::new() }
+        Substitution { binding: binding.to_vec(), done: BTreeMap::new() }
     }
 
     pub(super) fn apply(&mut self, terms: &mut Terms, t: Term) -> Term {

@@ -17,7 +17,7 @@ use super::reserved::{index, rank};
 use super::substitute::{Substitution, as_terms, fresh, member};
 use crate::term::{Sort, Term, Terms, Var};
 use heardof_core::typed::Ty;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// A value during evaluation.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -174,9 +174,9 @@ impl Value {
             || self.components().1.into_iter().any(Value::has_collection)
     }
     /// The variables that it depends on.
-    pub(super) fn free(&self, terms: &Terms) -> SortedSet<Var> {
+    pub(super) fn free(&self, terms: &Terms) -> BTreeSet<Var> {
         let (term, inner) = self.components();
-        let mut free: SortedSet<Var> =
+        let mut free: BTreeSet<Var> =
             inner.into_iter().flat_map(|value| value.free(terms)).collect();
         free.extend(term.into_iter().flat_map(|term| terms.free(term)));
         let own = match self {

@@ -25,13 +25,13 @@ use heardof_core::Sort as Data;
 use heardof_core::ir::sorts::Ty;
 use heardof_core::ir::{Op, Pos};
 use heardof_core::typed::{Builtin, ConsumerOp, Expr, IntegerOp, Node, SourceOp, Typed};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// The largest number in formulas. Later passes add a few of these and must stay far below 2^63.
 const LARGEST_NUMBER: u64 = 1 << 50;
 
 /// How large the numbers in a term are at most, with what they are multiplied by.
-fn largest(terms: &Terms, t: Term, known: &mut SortedMap<Term, u64>) -> u64 {
+fn largest(terms: &Terms, t: Term, known: &mut BTreeMap<Term, u64>) -> u64 {
     if let Some(found) = known.get(&t) {
         return *found;
     }
@@ -350,7 +350,7 @@ impl<'a> Eval<'_, 'a> {
         self.check_size(at, op, a, b).map(|()| (a, b))
     }
     fn check_size(&self, at: Pos, op: Op, a: Term, b: Term) -> Lowered<()> {
-        let [x, y] = [a, b].map(|t| largest(&self.world.terms, t, &mut SortedMap::new()));
+        let [x, y] = [a, b].map(|t| largest(&self.world.terms, t, &mut BTreeMap::new()));
         let result = if op == Op::Mul { x.saturating_mul(y) } else { x.saturating_add(y) };
         if result <= LARGEST_NUMBER {
             Ok(())

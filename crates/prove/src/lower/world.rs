@@ -26,7 +26,7 @@ use heardof_core::ir::adversary::{Extension, given_request};
 use heardof_core::ir::components::Contract;
 use heardof_core::typed::forged::ForgedNumbers;
 use heardof_core::typed::{Effects, Round, Typed};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// Why something has no formula, and where it stands.
@@ -126,20 +126,20 @@ pub(super) struct World<'a> {
     pub(super) terms: Terms,
     pub(super) facts: Vec<Fact>,
     /// Symbols of which a fact says that they are never negative.
-    pub(super) naturals: SortedSet<Fun>,
+    pub(super) naturals: BTreeSet<Fun>,
     pub(super) parameters: Symbols,
     pub(super) input: Symbols,
     pub(super) coordinator: Coordinator,
     /// Other functions that the text may use outside of `coordinator`.
-    pub(super) rotations: SortedMap<Helper, Fun>,
+    pub(super) rotations: BTreeMap<Helper, Fun>,
     pub(super) lattice: LatticeSymbols,
     pub(super) sources: Sources,
     pub(super) copies: Vec<Symbols>,
     /// The size of the smallest heard-of set of a round, and where that round begins.
-    pub(super) least: SortedMap<usize, (Fun, Place)>,
+    pub(super) least: BTreeMap<usize, (Fun, Place)>,
     /// `phase` and `round`, if some formula spoke of them.
-    pub(super) numbers: SortedMap<&'static str, Fun>,
-    kernels: SortedMap<usize, Fun>,
+    pub(super) numbers: BTreeMap<&'static str, Fun>,
+    kernels: BTreeMap<usize, Fun>,
     pub(super) chances: Vec<Chance>,
     pub(super) faults: Faults,
     pub(super) corruption: Corruption,
@@ -200,13 +200,13 @@ impl<'a> World<'a> {
             parameters,
             input,
             coordinator: Coordinator::default(),
-            rotations: SortedMap::new(),
+            rotations: BTreeMap::new(),
             lattice: LatticeSymbols { sorts: lattices, ..LatticeSymbols::default() },
             sources: Sources::default(),
             copies: vec![state],
-            least: SortedMap::new(),
-            numbers: SortedMap::new(),
-            kernels: SortedMap::new(),
+            least: BTreeMap::new(),
+            numbers: BTreeMap::new(),
+            kernels: BTreeMap::new(),
             chances: vec![],
             faults: Faults::Benign,
             corruption: Corruption::default(),
@@ -455,10 +455,10 @@ fn is_natural(terms: &Terms, bound: Term, about: Fun) -> bool {
 /// The symbols of faults, declared when they are first spoken of.
 #[derive(Clone, Default)]
 pub(super) struct Corruption {
-    pub(super) altered: SortedMap<usize, Fun>,
+    pub(super) altered: BTreeMap<usize, Fun>,
     pub(super) faulty: Option<Fun>,
     /// By the round, and the copy of the state before it.
-    pub(super) forged: SortedMap<(usize, usize), Symbols>,
+    pub(super) forged: BTreeMap<(usize, usize), Symbols>,
     /// The symbols of forged messages whose signatures have no formula.
-    pub(super) unrestricted: SortedSet<Fun>,
+    pub(super) unrestricted: BTreeSet<Fun>,
 }

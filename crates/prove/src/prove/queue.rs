@@ -4,8 +4,7 @@
 //! counterexample does not wait for a slow proof. An idle thread may run ahead. What it finds
 //! beyond the stage of a refutation is discarded, so that no verdict depends on the threads.
 
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// One stage of one condition. Turns are taken in ascending order.
@@ -22,16 +21,16 @@ pub(super) struct Turn {
 pub(super) struct Queue<T>(Mutex<State<T>>);
 
 struct State<T> {
-    waiting: SortedMap<Turn, Option<T>>,
+    waiting: BTreeMap<Turn, Option<T>>,
     /// The earliest stage at which a condition was refuted, by problem.
-    refuted: SortedMap<usize, usize>,
+    refuted: BTreeMap<usize, usize>,
 }
 
 impl<T> Queue<T> {
     pub fn new(turns: impl IntoIterator<Item = Turn>) -> Queue<T> {
         Queue(Mutex::new(State {
-            waiting: turns.into_iter().map(|turn| (turn, None)).lean_collect(),
-            refuted: SortedMap::new(),
+            waiting: turns.into_iter().map(|turn| (turn, None)).collect(),
+            refuted: BTreeMap::new(),
         }))
     }
     /// Takes the next turn, after giving one back. Without one to give back, call it once for each

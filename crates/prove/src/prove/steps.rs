@@ -4,13 +4,12 @@ use super::Failure;
 use crate::condition::{Condition, Problem};
 use crate::prove::{Context, Method, Proof, Settings, Verdict, one};
 use crate::solver::{Solver, SolverError};
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::sync::{Mutex, TryLockError};
 use std::time::Duration;
 
 /// What became of each step so far, by its name.
-pub(crate) struct Steps<'a>(SortedMap<&'a str, Mutex<Option<Tried>>>);
+pub(crate) struct Steps<'a>(BTreeMap<&'a str, Mutex<Option<Tried>>>);
 
 /// The last attempt at a step.
 struct Tried {
@@ -21,12 +20,12 @@ struct Tried {
 
 impl<'a> Steps<'a> {
     pub fn new(problem: &'a Problem) -> Steps<'a> {
-        let mut known: SortedMap<&str, &Condition> = SortedMap::new();
+        let mut known: BTreeMap<&str, &Condition> = BTreeMap::new();
         for step in problem.conditions.iter().flat_map(|condition| &condition.steps) {
             let same = known.entry(&step.name).or_insert(step);
             assert!(*same == step, "there are two steps {}", step.name);
         }
-        Steps(known.into_keys().map(|name| (name, Mutex::new(None))).lean_collect())
+        Steps(known.into_keys().map(|name| (name, Mutex::new(None))).collect())
     }
 
     /// Proofs of all these, or which of them has none. What another thread is at comes last.

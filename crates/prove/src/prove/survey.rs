@@ -19,9 +19,8 @@ use crate::origin::Origin;
 use crate::portfolio::SHARE;
 use crate::solver::{Solver, SolverError};
 use crate::term::{Term, Terms};
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_logic::keys;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 /// How many processes a system has beyond the fewest, and the shares of the time for one round. All
@@ -39,13 +38,13 @@ const MOST_NEEDED: u32 = 5;
 pub(super) fn survey(
     problem: &Problem,
     settings: &Settings,
-) -> Result<SortedMap<usize, Proof>, SolverError> {
+) -> Result<BTreeMap<usize, Proof>, SolverError> {
     let rounds = rounds(problem);
     if rounds.is_empty() {
-        return Ok(SortedMap::new());
+        return Ok(BTreeMap::new());
     }
     let Some(fewest) = fewest_processes(problem, &rounds[0], settings)? else {
-        return Ok(SortedMap::new());
+        return Ok(BTreeMap::new());
     };
 
     let first = AtomicUsize::new(usize::MAX);
@@ -53,7 +52,7 @@ pub(super) fn survey(
     let work = |solver: &mut Option<Solver>, (job, (size, round)): (usize, ((u32, u32), usize))| {
         // Later systems are larger, and an expansion takes long to reach its limit.
         if first.load(Ordering::Relaxed) < job || too_large[round].load(Ordering::Relaxed) {
-            return Ok(SortedMap::new());
+            return Ok(BTreeMap::new());
         }
 
         match search(problem, &rounds[round], size, settings, solver) {
@@ -69,7 +68,7 @@ pub(super) fn survey(
             }
             Ok(_) | Err(_) => {}
         }
-        Ok(SortedMap::new())
+        Ok(BTreeMap::new())
     };
 
     let has_messages = |it: &Condition| has_channels(&problem.terms, &it.hypotheses);
@@ -111,7 +110,7 @@ fn fewest_processes(
 /// The numbers of the safety conditions that assume the same of the same states, where there are
 /// collections. Without old messages, only those about a round are worth it.
 fn rounds(problem: &Problem) -> Vec<Vec<usize>> {
-    let mut rounds: Vec<(SortedSet<Term>, Vec<usize>)> = vec![];
+    let mut rounds: Vec<(BTreeSet<Term>, Vec<usize>)> = vec![];
     for (k, condition) in problem.conditions.iter().enumerate() {
         let takes_a_step = condition.hypotheses.iter().any(|h| h.origin().round().is_some());
         if !takes_a_step && !has_channels(&problem.terms, &condition.hypotheses)
@@ -133,7 +132,7 @@ fn rounds(problem: &Problem) -> Vec<Vec<usize>> {
             None => rounds.push((shared, vec![k])),
         }
     }
-    let is_worth_it = |(shared, round): &(SortedSet<Term>, Vec<usize>)| {
+    let is_worth_it = |(shared, round): &(BTreeSet<Term>, Vec<usize>)| {
         let has_messages = has_channels(&problem.terms, &problem.conditions[round[0]].hypotheses);
         (round.len() > 1 || has_messages)
             && keys::occur(&problem.terms, &shared.iter().copied().collect::<Vec<_>>())
@@ -149,7 +148,7 @@ fn search(
     (n, shares): (u32, u32),
     settings: &Settings,
     idle: &mut Option<Solver>,
-) -> Result<SortedMap<usize, Proof>, Obstacle> {
+) -> Result<BTreeMap<usize, Proof>, Obstacle> {
     let budget = settings.timeout.min(SHARE * shares);
     let started = Stopwatch::start();
     let options = solver_options(settings.seed, budget);
@@ -164,14 +163,14 @@ fn search(
             .flat_map(|(_, c)| &c.hypotheses)
             .filter(|h| !matches!(h.origin(), Origin::Lemma(_)));
         let mut formulas: Vec<Term> =
-            assumed.map(|h| h.formula).collect::<SortedSet<Term>>().into_iter().collect();
+            assumed.map(|h| h.formula).collect::<BTreeSet<Term>>().into_iter().collect();
         let broken: Vec<Term> =
             conditions().map(|(_, condition)| terms.not(condition.goal)).collect();
         formulas.push(terms.or(broken));
 
         solver.set_limit(budget);
         let model = finite::search_smallest(&mut solver, &terms, &formulas, n)?;
-        let Some(model) = model else { return Ok(SortedMap::new()) };
+        let Some(model) = model else { return Ok(BTreeMap::new()) };
         let model = Box::new(finite::from_zero(&terms, &model, &formulas).unwrap_or(model));
         let proof = |condition: &Condition| {
             let (name, verdict) = (condition.name.clone(), Verdict::Refuted(model.clone()));
@@ -180,11 +179,11 @@ fn search(
         Ok(conditions()
             .filter(|(_, condition)| refutes(&terms, &model, condition))
             .map(|(k, condition)| (k, proof(condition)))
-            .lean_collect())
+            .collect())
     });
 
     // A solver that was interrupted or has failed is not used again.
-    let Ok(found) = outcome else { return Ok(SortedMap::new()) };
+    let Ok(found) = outcome else { return Ok(BTreeMap::new()) };
     if !matches!(found, Err(Obstacle::Solver(_))) {
         *idle = Some(solver);
     }

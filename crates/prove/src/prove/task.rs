@@ -22,8 +22,8 @@ use crate::solve::{Refutation, quantified};
 use crate::solver::{Solver, SolverError};
 use crate::term::{Role, Sort, Term, Terms};
 use crate::ways::Way;
-use heardof_lean::SortedMap;
 use heardof_logic::keys;
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -87,10 +87,10 @@ struct History {
     /// The runs of the engine, each with the largest budget with which it would fail again.
     runs: Vec<(EngineRun, Duration)>,
     /// The pieces that suffice, by the number of processes and the seed.
-    cores: SortedMap<(u32, u32), Vec<Hypothesis>>,
+    cores: BTreeMap<(u32, u32), Vec<Hypothesis>>,
     /// The universes that may still have a counterexample, by the largest number of processes: see
     /// [`finite::resume`].
-    searched: SortedMap<u32, Range<usize>>,
+    searched: BTreeMap<u32, Range<usize>>,
 }
 
 impl<'a> Task<'a> {

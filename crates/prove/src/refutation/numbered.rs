@@ -6,7 +6,6 @@
 use crate::finite::{Element, Model};
 use crate::lower::record::Reserved;
 use crate::term::{Sort, Terms};
-use heardof_lean::LeanCollect;
 use std::borrow::Cow;
 
 /// A model of the same formulas in which `index_of` is the identity, if they mention it.
@@ -32,7 +31,7 @@ pub(super) fn numbered<'m>(terms: &Terms, model: &'m Model) -> Cow<'m, Model> {
                 .map(|(argument, sort)| renamed(argument, *sort, &indices));
             (arguments.collect(), renamed(value, symbol.result, &indices))
         };
-        *table = table.iter().map(entry).lean_collect();
+        *table = table.iter().map(entry).collect();
     }
     Cow::Owned(numbered)
 }

@@ -23,7 +23,7 @@ use heardof_core::ir::components::is_generated;
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::round::{Act, Outcome, Round};
 use heardof_core::{Datum, Phase, Pid, Set, Sort};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// What became of a replay.
@@ -56,12 +56,12 @@ pub fn replay(
     }
 
     // A round that changes nothing, or nothing else, has one of the two.
-    let rounds: SortedSet<String> =
+    let rounds: BTreeSet<String> =
         condition.hypotheses.iter().filter_map(|h| h.origin().round()).map(String::from).collect();
     let scale = Scale::of(&problem.terms, model);
     let overflows = scale.and_then(|_| overflow::place(&condition.name));
-    let rounds: SortedSet<String> =
-        overflows.map_or(rounds, |(round, _)| SortedSet::from([round.to_string()]));
+    let rounds: BTreeSet<String> =
+        overflows.map_or(rounds, |(round, _)| BTreeSet::from([round.to_string()]));
     let [round] = rounds.iter().collect::<Vec<_>>()[..] else {
         return Replay::Not(if rounds.is_empty() {
             "it shows no round".into()

@@ -11,7 +11,7 @@ use crate::condition::{Condition, Hypothesis};
 use crate::origin::Origin;
 use crate::portfolio::Focus;
 use crate::term::{Sort, Term, TermNode, Terms};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// Whether a term is the size of an image: of a set of values that some process has.
 pub fn is_image_size(terms: &Terms, term: Term) -> bool {
@@ -25,7 +25,7 @@ pub fn is_image_size(terms: &Terms, term: Term) -> bool {
 
 /// Whether the size of an image occurs in a formula.
 pub fn counts_values(terms: &Terms, formula: Term) -> bool {
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let mut pending = vec![formula];
     while let Some(term) = pending.pop() {
         if is_image_size(terms, term) {

@@ -11,7 +11,6 @@ use super::walk::Walk;
 use super::{EFFORTS, FUEL_PER_START, horizon};
 use heardof_core::coverage::{Claim, Element, Evidence, Gap, Impact, Sizes};
 use heardof_core::{Datum, Faults, Pid};
-use heardof_lean::LeanSort;
 use std::cell::OnceCell;
 
 /// The work that may be wasted on one element at one size, at the lowest effort.
@@ -120,7 +119,7 @@ impl<'a> Elements<'a> {
         if self.model.typed.faults.is_some() {
             sizes.extend(1..=Sizes::MAX);
         }
-        sizes.lean_sort_by_key(|n| (*n == 1, *n));
+        sizes.sort_by_key(|n| (*n == 1, *n));
         sizes.dedup();
 
         sizes.into_iter().filter_map(move |n| {

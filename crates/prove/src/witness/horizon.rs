@@ -10,7 +10,7 @@ use heardof_core::ir::schedule;
 use heardof_core::system::SystemData;
 use heardof_core::typed::{Effects, Expr, SourceOp};
 use heardof_core::{Datum, Phase};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// The phases of a run without a cycle, besides those that the size and the constants add.
 const MIN_PHASES: usize = 32;
@@ -39,7 +39,7 @@ pub(super) fn patience(model: &Model<'_>, system: &SystemData) -> usize {
 /// the time or a field that still changes.
 pub(super) fn approached_constant(model: &Model<'_>, rules: &Rules, path: &[Point]) -> Option<u64> {
     let earlier = &path.get(path.len() / 2)?.system.now;
-    let mut changing = SortedSet::new();
+    let mut changing = BTreeSet::new();
     for states in earlier.iter().zip(&path.last()?.system.now) {
         if let (Datum::Struct(_, names, old), Datum::Struct(.., new)) = states {
             changing.extend((0..names.len()).filter(|k| old[*k] != new[*k]).map(|k| names[k]));
@@ -57,7 +57,7 @@ pub(super) fn approached_constant(model: &Model<'_>, rules: &Rules, path: &[Poin
 }
 
 /// The phases at which a predicate may turn false, in order.
-pub(super) fn distant_phases(model: &Model<'_>, system: &SystemData) -> SortedSet<usize> {
+pub(super) fn distant_phases(model: &Model<'_>, system: &SystemData) -> BTreeSet<usize> {
     let phases = constants(model, system).flat_map(|k| [k, k / model.rounds() as u64]);
     let phases = phases.chain([MAX_PHASE]).filter(|phase| *phase <= MAX_PHASE);
     phases.filter_map(|phase| usize::try_from(phase).ok()).collect()

@@ -5,18 +5,18 @@
 
 use heardof_core::ir::Op;
 use heardof_core::typed::{Expr, Function, Node, Typed};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 #[derive(Default)]
 pub(super) struct Mentions {
-    pub(super) constants: SortedSet<u64>,
-    pub(super) fields: SortedSet<String>,
+    pub(super) constants: BTreeSet<u64>,
+    pub(super) fields: BTreeSet<String>,
 }
 
 impl Mentions {
     pub(super) fn of<'t>(typed: &'t Typed, mut pending: Vec<&'t Function>) -> Mentions {
         let mut found = Mentions::default();
-        let mut called = SortedSet::new();
+        let mut called = BTreeSet::new();
         while let Some(function) = pending.pop() {
             let Ok(body) = &function.body else { continue };
             body.walk(&mut |e| match &e.node {

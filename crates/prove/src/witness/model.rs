@@ -16,7 +16,7 @@ use heardof_core::signatures::Knowledge;
 use heardof_core::system::SystemData;
 use heardof_core::typed::{Effects, Typed};
 use heardof_core::{Datum, Faults, Phase, Pid, Set};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 pub(super) const TIME: Effects = Effects::ROUND.union(Effects::PHASE);
 pub(super) const STATE: Effects = Effects::STATE.union(Effects::OCCURRING_VALUES);
@@ -99,7 +99,7 @@ fn good_stages(algorithm: &Algorithm) -> Vec<usize> {
         SpecKind::Progress { stage, .. } => Some(stage),
         _ => None,
     });
-    let mut stages: SortedSet<usize> = stages.collect();
+    let mut stages: BTreeSet<usize> = stages.collect();
 
     let terminates =
         |spec: &SpecText| spec.kind == SpecKind::Termination && claims(algorithm, spec);
@@ -144,7 +144,7 @@ pub(super) struct Model<'a> {
     pub(super) fixed: &'a [(String, Datum)],
     pub(super) literals: Vec<u64>,
     /// The constants that the `#[safety]` predicates may depend on.
-    thresholds: SortedSet<u64>,
+    thresholds: BTreeSet<u64>,
     pub(super) assumes_initial: bool,
     pub(super) any: Rules,
     /// The phases after the first good one.

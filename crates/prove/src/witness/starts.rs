@@ -11,7 +11,7 @@ use heardof_core::machine::Subject;
 use heardof_core::round;
 use heardof_core::system::SystemData;
 use heardof_core::{Bounds, Datum, Pid, Set, Sort, roles};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// A larger size is tried only if it is the smallest that `#[resilience]` admits.
@@ -46,8 +46,7 @@ pub(super) fn sizes(model: &Model<'_>, effort: usize) -> Vec<usize> {
     let named = literals.flat_map(|k| [*k as usize, *k as usize + 1]);
     let is_admitted = |n: &usize| admitted(model, *n, effort).next().is_some();
 
-    let mut sizes: SortedSet<usize> =
-        (1..=LARGE_SIZE).filter(is_admitted).take(MAX_SIZES).collect();
+    let mut sizes: BTreeSet<usize> = (1..=LARGE_SIZE).filter(is_admitted).take(MAX_SIZES).collect();
     if sizes.is_empty() {
         return (LARGE_SIZE..=MAX_SIZE).filter(is_admitted).take(1).collect();
     }
@@ -78,7 +77,7 @@ pub(super) fn with_all_roles(model: &Model<'_>, n: usize, effort: usize) -> Vec<
         let bounds = Bounds { n, values: 2, phases: 1, nat: n };
         let others =
             drawn(model, n, effort).filter_map(|given| given.with_field(name, Datum::Unit));
-        let others = SortedSet::from_iter(others);
+        let others = BTreeSet::from_iter(others);
         for roles in sort.try_enumerate(&bounds, MAX_ASSIGNMENTS).unwrap_or_default() {
             let mut each =
                 others.iter().filter_map(|it| it.clone().with_field(name, roles.clone()));
@@ -98,7 +97,7 @@ fn drawn(model: &Model<'_>, n: usize, effort: usize) -> impl Iterator<Item = Dat
     let sort = &model.typed.source.parameters;
     let draws =
         if *sort == Sort::Unit { 1 } else { DRAWS * effort * MAX_SIZES / n.max(MAX_SIZES) + 1 };
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
 
     let drawn = (0..draws).map(move |draw| {
         let mut given = parameter(sort, &mut sampler(model, n, draw));
@@ -117,7 +116,7 @@ fn drawn(model: &Model<'_>, n: usize, effort: usize) -> impl Iterator<Item = Dat
 /// Distinct initial states of one system.
 pub(super) fn draw(model: &Model<'_>, n: usize, given: &Datum, effort: usize) -> Vec<Start> {
     let mut fuel = Fuel::new(FUEL_FOR_INPUTS * effort);
-    let mut seen = SortedSet::new();
+    let mut seen = BTreeSet::new();
     let mut starts = vec![];
     for draw in 0..DRAWS * effort {
         let sampler = &mut sampler(model, n, draw);

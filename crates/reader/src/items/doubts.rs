@@ -5,10 +5,10 @@
 
 use crate::attributes;
 use crate::paths::last_name;
-use heardof_lean::SortedSet;
 use heardof_syntax::Errors;
 use heardof_syntax::visit::{self, Visit};
 use proc_macro2::{Ident, TokenStream, TokenTree};
+use std::collections::BTreeSet;
 use syn::ext::IdentExt;
 use syn::{Item, Type, UseTree};
 
@@ -123,7 +123,7 @@ fn text(name: &Ident) -> String {
 
 /// Every identifier in what it has visited, also in macros and attributes.
 #[derive(Clone, Default)]
-pub struct Names(pub SortedSet<String>);
+pub struct Names(pub BTreeSet<String>);
 
 impl Names {
     fn add_tokens(&mut self, tokens: TokenStream) {

@@ -4,9 +4,9 @@
 use crate::file;
 use crate::items::Subject;
 use crate::world::World;
-use heardof_lean::SortedSet;
 use heardof_syntax::Errors;
 use heardof_syntax::surroundings::{Hiding, hiding_in_crate, normalised};
+use std::collections::BTreeSet;
 use std::path::{Path, absolute};
 use syn::ext::IdentExt;
 
@@ -42,8 +42,8 @@ impl World<'_> {
 
     /// The names in the parts of algorithms, and those that an alias, a constant or an import of
     /// such a name leads to.
-    fn used_names(&self) -> SortedSet<String> {
-        let mut used = SortedSet::new();
+    fn used_names(&self) -> BTreeSet<String> {
+        let mut used = BTreeSet::new();
         let mut definitions = vec![];
         for module in (0..self.len()).filter(|k| self.is_users(*k)).map(|k| self.module(k)) {
             let doubts = &module.items.doubts;

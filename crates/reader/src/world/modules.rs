@@ -319,7 +319,7 @@ impl World<'_> {
         let (mut found, mut next) = (vec![module], 0);
         while let Some(&parent) = found.get(next) {
             let here = self.module(parent);
-            let names: heardof_lean::SortedSet<String> =
+            let names: std::collections::BTreeSet<String> =
                 here.items.children.iter().map(|c| c.name.unraw().to_string()).collect();
             found.extend(
                 names

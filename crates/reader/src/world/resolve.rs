@@ -9,11 +9,11 @@ use crate::items::{Content, Declared, Import};
 use crate::paths::last_name;
 use crate::world::{ALGORITHMS, Found, HEARDOF, Space, World};
 use heardof_core::datum::interned;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_syntax::Errors;
 use heardof_syntax::lower::builtins;
 use heardof_syntax::lower::types::{INTEGERS, OTHER_NUMBERS};
 use proc_macro2::Ident;
+use std::collections::{BTreeMap, BTreeSet};
 use syn::ext::IdentExt;
 use syn::{Path, Visibility};
 
@@ -25,7 +25,7 @@ const MAX_IMPORT_CHAIN: usize = 256;
 pub struct Cache {
     /// By module, number of the import and namespace. An import that is being resolved has `None`,
     /// which ends a cycle.
-    imports: SortedMap<(usize, usize, Space), Option<Meaning>>,
+    imports: BTreeMap<(usize, usize, Space), Option<Meaning>>,
     /// How many are being resolved.
     depth: usize,
     /// The keys of `imports` that were found to have no meaning, in that order.
@@ -313,7 +313,7 @@ impl World<'_> {
         }
         // A name that passes through several globs must be visible from every module on the way,
         // and so from their common ancestor.
-        let (mut pending, mut seen) = (vec![(viewer, module)], SortedSet::new());
+        let (mut pending, mut seen) = (vec![(viewer, module)], BTreeSet::new());
         let mut found: Vec<Meaning> = vec![];
         while let Some((viewer, module)) = pending.pop() {
             if !seen.insert((viewer, module)) {

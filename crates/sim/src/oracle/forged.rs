@@ -5,7 +5,7 @@
 use heardof_core::process::{Process, Round, RoundVisitor, Rounds};
 use heardof_core::value::decode_all;
 use heardof_core::{Datum, Mailbox, Pid, Set, Value};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// The faulty processes of an instance, and the messages that the model cannot compute.
 #[derive(Clone, Debug, Default)]
@@ -17,7 +17,7 @@ pub(crate) struct Forged {
     pub(crate) byzantine: Set<Pid>,
     /// The encodings of forged and altered messages that were delivered, by round, receiver and
     /// sender.
-    pub(crate) messages: SortedMap<(usize, Pid, Pid), Vec<u8>>,
+    pub(crate) messages: BTreeMap<(usize, Pid, Pid), Vec<u8>>,
     /// Whether every message between correct processes arrived well within a round time-out.
     pub(crate) is_timely: bool,
 }

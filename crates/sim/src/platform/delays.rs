@@ -1,7 +1,7 @@
 //! What holds one machine up for a while: a stalled disk, a paused process, slow commands. For
 //! example, a sync that begins during a stall makes no progress before [`Delays::stalled_until`].
 
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard};
 
@@ -13,7 +13,7 @@ pub struct Delays {
     stalled_until: AtomicU64,
     paused_until: AtomicU64,
     /// How long each slow command takes, by its id.
-    costs: Mutex<SortedMap<u64, u64>>,
+    costs: Mutex<BTreeMap<u64, u64>>,
     /// The time of executed commands that has not begun to pass.
     uncharged: AtomicU64,
     applies_until: AtomicU64,
@@ -70,7 +70,7 @@ impl Delays {
         }
     }
 
-    fn costs(&self) -> MutexGuard<'_, SortedMap<u64, u64>> {
+    fn costs(&self) -> MutexGuard<'_, BTreeMap<u64, u64>> {
         self.costs.lock().expect("no holder of the lock panics")
     }
 }

@@ -13,7 +13,7 @@ use crate::run::batch::Batch;
 use crate::walk::{Prices, Random};
 use crate::work::PER_SECOND;
 use heardof_core::ir::adversary::Extension;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 /// The least and the most work of an episode of walks.
@@ -74,7 +74,7 @@ pub(super) struct Sampler {
     /// The states of all runs with few deviations.
     pub(super) deviating_states: u64,
     /// The smallest sampled run that satisfies each `#[sometimes]` function, by its index.
-    pub(super) witnesses: SortedMap<usize, Counterexample>,
+    pub(super) witnesses: BTreeMap<usize, Counterexample>,
 }
 
 impl Sampler {
@@ -156,7 +156,7 @@ impl Sampler {
             random: Random::new(search.seed),
             walked,
             deviating_states: 0,
-            witnesses: SortedMap::new(),
+            witnesses: BTreeMap::new(),
         }
     }
 

@@ -21,8 +21,8 @@ use crate::typed::{
     PhaseOp, PidOp, SetOp, SystemOp, ValueOp,
 };
 use crate::{Mailbox, Map, phase_from_u64};
-use heardof_lean::SortedMap;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 impl<'a> Resolver<'a> {
     /// `args` fit the operation's row, with the receiver first.
@@ -436,7 +436,7 @@ fn select(a: &AnyValue, b: &AnyValue, inside: bool) -> Step<AnyValue> {
 
 /// The largest of the most frequent messages.
 fn most_often_largest(mailbox: &Mailbox<AnyValue>) -> Option<&AnyValue> {
-    let mut counts: SortedMap<&AnyValue, usize> = SortedMap::new();
+    let mut counts: BTreeMap<&AnyValue, usize> = BTreeMap::new();
     mailbox.iter().for_each(|(_, m)| *counts.entry(m).or_default() += 1);
     // Of equal counts `max_by_key` returns the last, which is the largest message.
     counts.into_iter().max_by_key(|(_, count)| *count).map(|(m, _)| m)

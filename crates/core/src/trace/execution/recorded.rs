@@ -7,7 +7,7 @@ use crate::machine::{Moment, Stuck};
 use crate::trace::admission::value;
 use crate::trace::{ReplayError, RoundRecord};
 use crate::{Phase, Pid};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// The choices of the adversary and of the applications in a round.
 #[derive(Default)]
@@ -18,7 +18,7 @@ pub(super) struct Recorded<'a> {
     /// As text and as a value.
     requests: Vec<Option<(&'a str, Datum)>>,
     /// The forged and altered messages, by sender and receiver.
-    pub(super) forged: SortedMap<(Pid, Pid), Datum>,
+    pub(super) forged: BTreeMap<(Pid, Pid), Datum>,
 }
 
 impl<'a> Recording<'a> {
@@ -41,7 +41,7 @@ impl<'a> Recorded<'a> {
             records: vec![None; n],
             coins: vec![false; n],
             requests: vec![None; n],
-            forged: SortedMap::new(),
+            forged: BTreeMap::new(),
         }
     }
 

@@ -18,7 +18,7 @@ use crate::state::command::{Record, RecordKind};
 use crate::state::digest::pair;
 use crate::state::fault::StateFault;
 use crate::{Fault, SnapshotReader, SnapshotWriter};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 impl<S: Replicated> InnerMachine for Machine<S> {
@@ -54,7 +54,7 @@ impl<S: Replicated> InnerMachine for Machine<S> {
         self.activity.clone()
     }
 
-    fn skip_commands(&mut self, indices: &SortedSet<u64>) -> bool {
+    fn skip_commands(&mut self, indices: &BTreeSet<u64>) -> bool {
         self.skips = indices.iter().map(|index| (*index, false)).collect();
         self.has_exceptions = true;
         true

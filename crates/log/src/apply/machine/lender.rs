@@ -32,9 +32,9 @@ use crate::state::command::Record;
 use crate::{Fault, Frozen, SnapshotReader, SnapshotWriter};
 use backlog::{Call, DeferredCalls, Outcome};
 use burden::Burden;
-use heardof_lean::SortedSet;
 use loan::{Loan, Promise, Waker};
 use std::cell::{RefCell, RefMut};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -408,7 +408,7 @@ impl<S: Replicated> InnerMachine for Lender<S> {
         self.settled().preview(command);
     }
 
-    fn skip_commands(&mut self, indices: &SortedSet<u64>) -> bool {
+    fn skip_commands(&mut self, indices: &BTreeSet<u64>) -> bool {
         self.settled().skip_commands(indices)
     }
 

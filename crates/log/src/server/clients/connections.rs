@@ -8,8 +8,8 @@ use crate::message::Message;
 use crate::platform::network::Network;
 use crate::replica::Replica;
 use crate::server::{Protocol, Server};
-use heardof_lean::SortedMap;
 use heardof_net::ClientId;
+use std::collections::BTreeMap;
 
 /// How many bytes of answers a client may wait for at once.
 const ANSWERS: usize = 512 * 1024;
@@ -99,7 +99,7 @@ impl Flow {
 
 /// All connections, and what is to be done with them at the end of the turn.
 pub(crate) struct Connections<C> {
-    pub(crate) all: SortedMap<ClientId, Connection<C>>,
+    pub(crate) all: BTreeMap<ClientId, Connection<C>>,
     pub(crate) sessions: SessionPool,
     /// Clients that are [held](Flow::is_held).
     pub(crate) held: Vec<ClientId>,
@@ -117,7 +117,7 @@ pub(crate) struct Connections<C> {
 impl<C> Default for Connections<C> {
     fn default() -> Connections<C> {
         Connections {
-            all: SortedMap::new(),
+            all: BTreeMap::new(),
             sessions: SessionPool::default(),
             held: vec![],
             is_full: false,

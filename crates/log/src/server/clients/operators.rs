@@ -3,8 +3,8 @@
 
 use crate::config::settings::Settings;
 use crate::events::Event;
-use heardof_lean::SortedSet;
 use heardof_net::ClientId;
+use std::collections::BTreeSet;
 
 /// How many refused names are reported.
 const MAX_REPORTED: usize = 64;
@@ -15,7 +15,7 @@ pub(crate) struct Operators {
     cluster: Option<String>,
     /// The last connection with another certificate, and the first name in that.
     stranger: Option<(ClientId, String)>,
-    reported: SortedSet<String>,
+    reported: BTreeSet<String>,
 }
 
 impl Operators {
@@ -24,7 +24,7 @@ impl Operators {
             names: config.operators.clone(),
             cluster: config.cluster_name().map(String::from),
             stranger: None,
-            reported: SortedSet::new(),
+            reported: BTreeSet::new(),
         }
     }
 

@@ -5,8 +5,8 @@
 //! succeeded.
 
 use crate::server::Wait;
-use heardof_lean::{SortedMap, SortedSet};
 use heardof_net::ClientId;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 pub(crate) struct Waiter {
@@ -22,9 +22,9 @@ pub(crate) struct Waiter {
 /// All clients that wait.
 #[derive(Default)]
 pub(crate) struct Waiting {
-    pub(crate) clients: SortedMap<ClientId, Waiter>,
-    names: SortedMap<Vec<u8>, SortedSet<(u64, ClientId)>>,
-    ends: SortedSet<(u64, ClientId)>,
+    pub(crate) clients: BTreeMap<ClientId, Waiter>,
+    names: BTreeMap<Vec<u8>, BTreeSet<(u64, ClientId)>>,
+    ends: BTreeSet<(u64, ClientId)>,
     last: u64,
     /// Names that have appeared in this turn. A client that begins to wait for one may just have
     /// missed it.

@@ -12,15 +12,15 @@ use crate::machine::InnerMachine;
 use crate::message::Message;
 use crate::progress::Heartbeat;
 use crate::server::{Protocol, Server};
-use heardof_lean::SortedMap;
 use heardof_net::{ClientId, Remote};
+use std::collections::BTreeMap;
 
 /// How many rivals a heartbeat lists.
 const MAX_LISTED: usize = 32;
 
 /// By connection.
 #[derive(Default)]
-pub(in crate::server) struct Rivals(SortedMap<ClientId, Rival>);
+pub(in crate::server) struct Rivals(BTreeMap<ClientId, Rival>);
 
 struct Rival {
     /// The member whose name it uses.

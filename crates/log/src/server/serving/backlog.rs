@@ -13,8 +13,8 @@ use crate::machine::InnerMachine;
 use crate::platform::environment::Environment;
 use crate::replica::{Block, Replica, WINDOW};
 use crate::server::transfer::STALL_TIMEOUT;
-use heardof_lean::SortedMap;
 use heardof_net::ClientId;
+use std::collections::BTreeMap;
 use std::io;
 use std::num::NonZeroU64;
 use std::sync::Arc;
@@ -40,7 +40,7 @@ const MIN_PACE: u64 = 64 << 10;
 
 #[derive(Default)]
 pub(crate) struct Backlog {
-    receivers: SortedMap<ClientId, Receiver>,
+    receivers: BTreeMap<ClientId, Receiver>,
     spool: Spool,
     /// The most bytes of the state that a receiver has got.
     state_bytes: u64,

@@ -4,7 +4,7 @@
 //!
 //! Every replica sees the whole growth of the log, so the pace needs no division among them.
 
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 const SECOND: u64 = 1_000_000_000;
 /// Writes wait for a share of each such period, in nanoseconds. Time without writes counts for
@@ -18,7 +18,7 @@ pub(crate) struct Brake {
     pace: Option<Pace>,
     is_holding: bool,
     /// The commands that wait, by session. A client has no room for more meanwhile.
-    held: SortedMap<u32, Vec<Vec<u8>>>,
+    held: BTreeMap<u32, Vec<Vec<u8>>>,
 }
 
 struct Pace {

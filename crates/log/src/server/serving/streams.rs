@@ -12,8 +12,8 @@ use crate::platform::environment::Environment;
 use crate::platform::network::Network;
 use crate::server::transfer::{SILENT, STALL_TIMEOUT, StateSender, StateSource};
 use crate::server::{Protocol, Server};
-use heardof_lean::SortedMap;
 use heardof_net::ClientId;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// How long an unused frozen state is kept for the next request, in nanoseconds.
@@ -32,7 +32,7 @@ pub(crate) struct Streams {
     /// How many bytes of a state a replica was sent, at most.
     pub furthest: u64,
     /// The id of the state that was last offered over each connection.
-    offered: SortedMap<ClientId, u64>,
+    offered: BTreeMap<ClientId, u64>,
     /// Something was sent in this turn, and more may follow at once.
     pub more: bool,
     /// When the replicas that wait for a part hear again that it is being written.

@@ -2,9 +2,9 @@
 
 use crate::encoding::Layout;
 use heardof_core::value::digest_bytes;
-use heardof_lean::SortedSet;
 use serde::ser::{self, Serialize, Serializer};
 use std::any::type_name;
+use std::collections::BTreeSet;
 use std::fmt::Error;
 
 /// The layout has the fields down to this depth. A recursive type has ever more paths.
@@ -19,7 +19,7 @@ pub(super) struct Walk<'a> {
     /// Fields that this layout lacks count as empty.
     pub(super) known: Option<&'a Layout>,
     /// Collects the places of the variants, and of the fields that have a value.
-    pub(super) words: Option<SortedSet<u64>>,
+    pub(super) words: Option<BTreeSet<u64>>,
     /// Collects the empty fields at the ends of structs, the last ones first.
     pub(super) empty_ends: Option<Vec<u64>>,
     /// Those of them that the positional hash leaves out.

@@ -24,7 +24,7 @@ use super::Obstacle;
 use super::guards::{Guards, Sum};
 use super::support::{EMPTY, Interval, Support, hull};
 use crate::term::{Term, TermNode, Terms, Var};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The widest interval that is tried.
 const WIDEST: i64 = 1 << 20;
@@ -35,19 +35,19 @@ pub(super) struct Range {
     /// B.
     bound: i64,
     /// How deep binders of numbers are nested in a term; terms without are left out.
-    ranks: SortedMap<Term, u32>,
+    ranks: BTreeMap<Term, u32>,
     /// Where the guarded variables matter.
-    guarded: SortedMap<Var, Interval>,
+    guarded: BTreeMap<Var, Interval>,
 }
 
 impl Range {
     pub(super) fn of(terms: &Terms, model: &Model, formula: Term) -> Result<Range, Obstacle> {
         let mut scan =
-            Scan { terms, model, bound: 1, ranks: SortedMap::new(), guarded: SortedMap::new() };
+            Scan { terms, model, bound: 1, ranks: BTreeMap::new(), guarded: BTreeMap::new() };
         let rank = scan.rank(formula);
         if rank > 0 {
             scan.guard(formula);
-            let mut seen = SortedMap::new();
+            let mut seen = BTreeMap::new();
             scan.visit(formula, &mut seen)?;
         }
         Ok(Range { bound: scan.bound, ranks: scan.ranks, guarded: scan.guarded })
@@ -83,8 +83,8 @@ struct Scan<'a> {
     terms: &'a Terms,
     model: &'a Model,
     bound: i64,
-    ranks: SortedMap<Term, u32>,
-    guarded: SortedMap<Var, Interval>,
+    ranks: BTreeMap<Term, u32>,
+    guarded: BTreeMap<Var, Interval>,
 }
 
 impl Scan<'_> {
@@ -92,9 +92,9 @@ impl Scan<'_> {
     /// found before.
     fn guard(&mut self, formula: Term) {
         let terms = self.terms;
-        let mut binders: SortedMap<Var, Vec<Guards>> = SortedMap::new();
-        let mut supports = SortedMap::new();
-        let (mut seen, mut pending) = (SortedSet::new(), vec![formula]);
+        let mut binders: BTreeMap<Var, Vec<Guards>> = BTreeMap::new();
+        let mut supports = BTreeMap::new();
+        let (mut seen, mut pending) = (BTreeSet::new(), vec![formula]);
         while let Some(term) = pending.pop() {
             if self.rank(term) == 0 || !seen.insert(term) {
                 continue;
@@ -182,7 +182,7 @@ impl Scan<'_> {
     }
 
     /// Makes the bound large enough for every comparison with a quantified number in `term`.
-    fn visit(&mut self, term: Term, seen: &mut SortedMap<Term, ()>) -> Result<(), Obstacle> {
+    fn visit(&mut self, term: Term, seen: &mut BTreeMap<Term, ()>) -> Result<(), Obstacle> {
         if seen.insert(term, ()).is_some() {
             return Ok(());
         }
@@ -225,7 +225,7 @@ impl Scan<'_> {
     /// A sum is compared with numbers up to `with`.
     fn comparison(&mut self, whole: Term, sum: &[(i64, Term)], with: i64) -> Result<(), Obstacle> {
         let refuse = || Obstacle::Range(self.terms.show(whole));
-        let mut chosen: SortedMap<Term, i64> = SortedMap::new();
+        let mut chosen: BTreeMap<Term, i64> = BTreeMap::new();
         let mut rest = Vec::new();
         for &(factor, term) in sum {
             self.summands(factor, term, &mut chosen, &mut rest);
@@ -253,7 +253,7 @@ impl Scan<'_> {
         &self,
         factor: i64,
         term: Term,
-        chosen: &mut SortedMap<Term, i64>,
+        chosen: &mut BTreeMap<Term, i64>,
         rest: &mut Vec<(i64, Term)>,
     ) {
         match self.terms.node(term) {

@@ -6,13 +6,13 @@
 use super::super::model::Element;
 use super::{Evaluation, Obstacle};
 use crate::term::{Fun, Sort, Term, TermNode, Var};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// Larger tables take longer to read than numbers take to try.
 const MOST_ROWS: usize = 100;
 
 /// `None` stands for all numbers.
-type Numbers = Result<Option<SortedSet<i64>>, Obstacle>;
+type Numbers = Result<Option<BTreeSet<i64>>, Obstacle>;
 
 impl Evaluation<'_> {
     /// A set that has `var` whenever the formula has this truth value, whatever the other variables
@@ -21,7 +21,7 @@ impl Evaluation<'_> {
         self.step()?;
         let terms = self.terms;
         if self.is_known(formula) {
-            return Ok((self.truth(formula)? != value).then(SortedSet::new));
+            return Ok((self.truth(formula)? != value).then(BTreeSet::new));
         }
 
         let is_variable = |term: Term| *terms.node(term) == TermNode::Var(var);
@@ -41,7 +41,7 @@ impl Evaluation<'_> {
             (&(TermNode::Eq(a, b) | TermNode::Eq(b, a)), true)
                 if is_variable(a) && self.is_known(b) =>
             {
-                Ok(Some(SortedSet::from([self.number(b)?])))
+                Ok(Some(BTreeSet::from([self.number(b)?])))
             }
             (TermNode::App(fun, arguments), true) => {
                 let position = arguments.iter().position(|it| is_variable(*it));
@@ -56,7 +56,7 @@ impl Evaluation<'_> {
     }
 
     fn possible_in_all(&mut self, var: Var, formulas: &[Term], value: bool) -> Numbers {
-        let mut all: Option<SortedSet<i64>> = None;
+        let mut all: Option<BTreeSet<i64>> = None;
         for formula in formulas {
             let Some(own) = self.possible(var, *formula, value)? else { continue };
             let common = all.get_or_insert_with(|| own.clone());
@@ -69,7 +69,7 @@ impl Evaluation<'_> {
     }
 
     fn possible_in_any(&mut self, var: Var, formulas: &[Term], value: bool) -> Numbers {
-        let mut all = SortedSet::new();
+        let mut all = BTreeSet::new();
         for formula in formulas {
             let Some(own) = self.possible(var, *formula, value)? else { return Ok(None) };
             all.extend(own);

@@ -6,7 +6,7 @@
 use super::super::conversion::converted;
 use super::super::model::{Element, Model};
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 
 /// The numbers from the first to the second.
 pub(super) type Interval = (i64, i64);
@@ -23,13 +23,13 @@ pub(super) struct Support<'a> {
     terms: &'a Terms,
     model: &'a Model,
     var: Var,
-    known: SortedMap<(Term, bool), Option<Interval>>,
-    values: SortedMap<Term, Option<Interval>>,
+    known: BTreeMap<(Term, bool), Option<Interval>>,
+    values: BTreeMap<Term, Option<Interval>>,
 }
 
 impl<'a> Support<'a> {
     pub(super) fn new(terms: &'a Terms, model: &'a Model, var: Var) -> Support<'a> {
-        Support { terms, model, var, known: SortedMap::new(), values: SortedMap::new() }
+        Support { terms, model, var, known: BTreeMap::new(), values: BTreeMap::new() }
     }
 
     /// An interval that has the variable whenever the formula has this truth value, whatever the

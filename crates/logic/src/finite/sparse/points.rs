@@ -4,9 +4,8 @@
 //! so it is the conjunction of its body at (1, x) and at (2, y).
 
 use crate::term::{Sort, Term, TermNode, Terms, Var};
-use heardof_lean::LeanSort;
-use heardof_lean::SortedMap;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 /// Terms for some variables. They mention none of the variables in question.
 pub(super) type Point = Vec<(Var, Term)>;
@@ -15,7 +14,7 @@ pub(super) type Point = Vec<(Var, Term)>;
 const MOST_POINTS: usize = 256;
 
 /// An equivalent term with fewer quantifiers over numbers.
-pub(super) fn narrow(terms: &mut Terms, term: Term, done: &mut SortedMap<Term, Term>) -> Term {
+pub(super) fn narrow(terms: &mut Terms, term: Term, done: &mut BTreeMap<Term, Term>) -> Term {
     if let Some(known) = done.get(&term) {
         return *known;
     }
@@ -67,13 +66,13 @@ impl Quantifier {
 
 /// Points, none of them empty, such that `vars` agree with one whenever the formula has this value.
 pub(super) fn of(terms: &Terms, vars: &[Var], formula: Term, value: bool) -> Option<Vec<Point>> {
-    Search { terms, vars, known: SortedMap::new() }.points(formula, value)
+    Search { terms, vars, known: BTreeMap::new() }.points(formula, value)
 }
 
 struct Search<'a> {
     terms: &'a Terms,
     vars: &'a [Var],
-    known: SortedMap<(Term, bool), Option<Vec<Point>>>,
+    known: BTreeMap<(Term, bool), Option<Vec<Point>>>,
 }
 
 impl Search<'_> {
@@ -134,9 +133,7 @@ impl Search<'_> {
     /// If all have it. Those that fix the most variables come first, and the others add to them.
     fn all(&mut self, formulas: &[Term], value: bool) -> Option<Vec<Point>> {
         let mut each = Vec::from_iter(formulas.iter().filter_map(|it| self.points(*it, value)));
-        each.lean_sort_by_key(|points| {
-            Reverse(points.iter().map(Vec::len).min().unwrap_or(usize::MAX))
-        });
+        each.sort_by_key(|points| Reverse(points.iter().map(Vec::len).min().unwrap_or(usize::MAX)));
 
         each.into_iter().reduce(|points, others| {
             let longer = Vec::from_iter(points.iter().flat_map(|point| extended(point, &others)));

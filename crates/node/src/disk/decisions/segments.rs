@@ -7,7 +7,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::storage::Refusal;
 use crate::wire::crc32;
 use heardof_core::Pid;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::io::{self, ErrorKind, SeekFrom};
 use std::path::PathBuf;
 
@@ -41,12 +41,12 @@ impl Batch {
 pub(super) struct Segments {
     directory: Directory,
     process: Pid,
-    open: SortedMap<u64, Box<dyn File>>,
+    open: BTreeMap<u64, Box<dyn File>>,
 }
 
 impl Segments {
     pub(super) fn new(directory: &Directory, process: Pid) -> Segments {
-        Segments { directory: directory.clone(), process, open: SortedMap::new() }
+        Segments { directory: directory.clone(), process, open: BTreeMap::new() }
     }
 
     fn prefix(&self) -> String {

@@ -8,7 +8,7 @@ use super::link::{Link, Place, Span, Summary, Usage};
 use super::segments::{Batch, Segments};
 use crate::InstanceId;
 use crate::disk::DiskError;
-use heardof_lean::SortedMap;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
@@ -57,12 +57,12 @@ impl Edit {
 pub(super) struct Tree {
     pub(super) segments: Segments,
     /// By position.
-    cache: SortedMap<u64, Arc<[Link]>>,
+    cache: BTreeMap<u64, Arc<[Link]>>,
 }
 
 impl Tree {
     pub(super) fn new(segments: Segments) -> Tree {
-        Tree { segments, cache: SortedMap::new() }
+        Tree { segments, cache: BTreeMap::new() }
     }
 
     pub(super) fn children(&mut self, node: &Link) -> Result<Arc<[Link]>, DiskError> {
@@ -215,7 +215,7 @@ impl Tree {
 
 /// Appends the records of `changes`, and returns their links together with the other `records`.
 fn merged(records: &[Link], changes: &[Change<'_>], edit: &mut Edit) -> Vec<Link> {
-    let mut all: SortedMap<_, _> = records.iter().map(|link| (link.span.first, *link)).collect();
+    let mut all: BTreeMap<_, _> = records.iter().map(|link| (link.span.first, *link)).collect();
     for Change { instance, is_decided, bytes } in changes {
         all.insert(*instance, Link::of_record(*instance, *is_decided, edit.batch.push(bytes)));
     }

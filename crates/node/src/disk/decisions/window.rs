@@ -2,8 +2,7 @@
 //! and the numbers of the others. For example, the instances 0 to 999 take one range.
 
 use crate::InstanceId;
-use heardof_lean::SortedMap;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 /// How many records a process without storage keeps.
 pub const RECORDS_IN_MEMORY: usize = 1 << 16;
@@ -13,7 +12,7 @@ pub(super) struct Window {
     /// The instances with records, oldest first.
     order: VecDeque<InstanceId>,
     /// Inclusive ranges.
-    forgotten: SortedMap<InstanceId, InstanceId>,
+    forgotten: BTreeMap<InstanceId, InstanceId>,
 }
 
 impl Window {

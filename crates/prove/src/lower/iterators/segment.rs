@@ -10,7 +10,7 @@ use crate::lower::substitute::{Substitution, as_terms, for_all, fresh, minus, su
 use crate::lower::value::{Fit, Value, is_true, merge};
 use crate::term::linear::linear;
 use crate::term::{Sort, Term, TermNode, Terms, Var};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// Up to this literal number of items, each gets a formula of its own.
 pub(in crate::lower) const MAX_UNROLLED: i64 = 8;
@@ -324,10 +324,10 @@ impl Segment {
 fn offset(
     terms: &mut Terms,
     key: Var,
-    around: &SortedSet<Var>,
+    around: &BTreeSet<Var>,
     mut pending: Vec<Term>,
 ) -> Option<Term> {
-    let (name, mut seen, mut arguments) = (terms.var(key), SortedSet::new(), vec![]);
+    let (name, mut seen, mut arguments) = (terms.var(key), BTreeSet::new(), vec![]);
     while let Some(t) = pending.pop() {
         if !terms.free(t).contains(&key) || !seen.insert(t) {
             continue;

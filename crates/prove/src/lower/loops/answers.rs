@@ -4,14 +4,14 @@
 //! Example: `x(i) ≤ y` of one lowering and `x(i2) ≤ y` of the next are the same question.
 
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
-use heardof_lean::{SortedMap, SortedSet};
 use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A thread forgets all answers once it has so many.
 const MAX_ANSWERS: usize = 1024;
 
 thread_local! {
-    static ANSWERS: RefCell<SortedMap<Question, bool>> = const { RefCell::new(SortedMap::new()) };
+    static ANSWERS: RefCell<BTreeMap<Question, bool>> = const { RefCell::new(BTreeMap::new()) };
 }
 
 /// A formula up to the names of its symbols and variables, with all else that a test depends on.
@@ -33,7 +33,7 @@ enum Head {
 impl Question {
     /// Each theory has its own values of `max_work`.
     pub(super) fn new(terms: &Terms, formula: Term, identities: &[Fun], max_work: u32) -> Question {
-        let mut parts = SortedSet::new();
+        let mut parts = BTreeSet::new();
         let mut pending = vec![formula];
         while let Some(t) = pending.pop() {
             if parts.insert(t) {
@@ -42,8 +42,8 @@ impl Question {
         }
         let parts = Vec::from_iter(parts);
 
-        let mut symbols = SortedMap::new();
-        let mut variables = SortedMap::new();
+        let mut symbols = BTreeMap::new();
+        let mut variables = BTreeMap::new();
         let mut named = |kind, own: &[Var]| {
             let each =
                 own.iter().map(|it| (number(&mut variables, it.0), terms.variable_sort(*it)));
@@ -94,7 +94,7 @@ impl Question {
 }
 
 /// Numbers names in the order in which they occur.
-fn number(known: &mut SortedMap<u32, usize>, name: u32) -> usize {
+fn number(known: &mut BTreeMap<u32, usize>, name: u32) -> usize {
     let next = known.len();
     *known.entry(name).or_insert(next)
 }

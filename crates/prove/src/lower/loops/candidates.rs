@@ -21,7 +21,7 @@ use crate::origin::Origin;
 use crate::pieces::goals;
 use crate::term::{Sort, Term, TermNode, Terms, Var};
 use heardof_core::ir::{Speaks, SpecKind};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How many candidates are tested for one loop.
 const MAX_CANDIDATES: usize = 400;
@@ -323,8 +323,8 @@ fn follows(terms: &mut Terms, conclusion: Term, premises: Vec<Term>) -> bool {
 }
 
 /// The terms and all their parts.
-fn subterms(terms: &Terms, mut pending: Vec<Term>) -> SortedSet<Term> {
-    let mut found = SortedSet::new();
+fn subterms(terms: &Terms, mut pending: Vec<Term>) -> BTreeSet<Term> {
+    let mut found = BTreeSet::new();
     while let Some(t) = pending.pop() {
         if found.insert(t) {
             pending.extend(terms.children(t));
@@ -426,7 +426,7 @@ fn field_read<'f>(terms: &Terms, t: Term, fields: &'f [Equation]) -> Option<&'f 
 /// The formula with the values of `fields` in the place of their symbols. None if it reads the
 /// state of another process.
 fn in_state(terms: &mut Terms, formula: Term, me: Term, fields: &[Equation]) -> Option<Term> {
-    let mut done = SortedMap::new();
+    let mut done = BTreeMap::new();
     // A term has a larger number than its parts.
     for t in subterms(terms, vec![formula]) {
         let node = terms.node(t).clone();

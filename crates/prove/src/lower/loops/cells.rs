@@ -14,7 +14,7 @@ use crate::lower::value::{Fit, Map, Sequence, Value, is_place, keys};
 use crate::lower::words::bounds;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A term for each cell, over its keys.
 pub(super) type State = Vec<Term>;
@@ -52,7 +52,7 @@ pub(super) struct Cells {
 }
 
 /// By the keys before it, and its sort.
-type KeyVariables = SortedMap<(Vec<Var>, Sort), Var>;
+type KeyVariables = BTreeMap<(Vec<Var>, Sort), Var>;
 
 /// Gets a cell with its term, which a literal `None` or an empty collection lacks. Returns another
 /// term for it, or none to keep it.
@@ -165,8 +165,8 @@ impl Cells {
     }
 
     /// The cells that `t` reads, with the terms that read them.
-    pub(super) fn read_by(&self, terms: &Terms, t: Term) -> SortedSet<(usize, Term)> {
-        let (mut found, mut seen, mut pending) = (SortedSet::new(), SortedSet::new(), vec![t]);
+    pub(super) fn read_by(&self, terms: &Terms, t: Term) -> BTreeSet<(usize, Term)> {
+        let (mut found, mut seen, mut pending) = (BTreeSet::new(), BTreeSet::new(), vec![t]);
         while let Some(t) = pending.pop() {
             if let TermNode::App(symbol, _) = terms.node(t) {
                 found.extend(self.index_of(*symbol).map(|cell| (cell, t)));
@@ -201,7 +201,7 @@ impl Cells {
         t: Term,
         rule: &dyn Fn(&mut Terms, usize, &[Term]) -> Term,
     ) -> Term {
-        self.rewrite_within(terms, t, rule, &mut SortedMap::new())
+        self.rewrite_within(terms, t, rule, &mut BTreeMap::new())
     }
 
     fn rewrite_within(
@@ -209,7 +209,7 @@ impl Cells {
         terms: &mut Terms,
         t: Term,
         rule: &dyn Fn(&mut Terms, usize, &[Term]) -> Term,
-        done: &mut SortedMap<Term, Term>,
+        done: &mut BTreeMap<Term, Term>,
     ) -> Term {
         if let Some(result) = done.get(&t) {
             return *result;

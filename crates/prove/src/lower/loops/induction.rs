@@ -24,7 +24,7 @@ use crate::lower::world::{Fact, Lowered};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::ir::Pos;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// A trace, and what is known of it so far. The free variables of these formulas are universal.
 struct Summary {
@@ -383,7 +383,7 @@ fn dependencies(
     parts.extend(&segment.rank);
     parts.extend(touched.iter().flat_map(|cell| [cells.all[*cell].start, iteration.step[*cell]]));
 
-    let mut found = SortedSet::new();
+    let mut found = BTreeSet::new();
     parts.into_iter().for_each(|t| found.extend(terms.free(t)));
     let is_key = |free: &Var| cells.all.iter().any(|cell| cell.position.keys.contains(free));
     found.into_iter().filter(|free| !segment.keys.contains(free) && !is_key(free)).collect()
@@ -391,7 +391,7 @@ fn dependencies(
 
 /// The cells on which these depend, and these, in order.
 fn closure(terms: &Terms, trace: &Trace, mut pending: Vec<usize>) -> Vec<usize> {
-    let mut found = SortedSet::new();
+    let mut found = BTreeSet::new();
     while let Some(cell) = pending.pop() {
         if found.insert(cell) {
             pending.extend(trace.cells.read_in(terms, &[trace.step[cell], trace.present[cell]]));

@@ -21,8 +21,7 @@ use crate::lower::substitute::{Substitution, as_terms, defined, for_some, substi
 use crate::lower::words::literal;
 use crate::term::{Sort, Term, TermNode, Terms, Var};
 use heardof_core::ir::Pos;
-use heardof_lean::LeanCollect;
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A loop that runs to the end of its segment.
 #[derive(Clone)]
@@ -111,7 +110,7 @@ impl Recurrence {
         terms: &mut Terms,
         cell: usize,
         literal: &dyn Fn(&Terms, Term) -> Option<i64>,
-    ) -> Option<SortedMap<i64, Term>> {
+    ) -> Option<BTreeMap<i64, Term>> {
         let (reads, zero, never) = (self.cells.reads(terms), terms.int(0), terms.bool(false));
         if !terms.sort(reads[cell]).is_number() || !self.is_local(terms, cell) {
             return None;
@@ -130,7 +129,7 @@ impl Recurrence {
         };
         let empty: State = reads.iter().map(empty).collect();
         let amount = self.cells.instantiate(terms, after, &empty);
-        let mut amounts = SortedMap::new();
+        let mut amounts = BTreeMap::new();
         let mut pending = vec![(terms.bool(true), amount)];
         while let Some((condition, amount)) = pending.pop() {
             if let TermNode::Ite(c, a, b) = *terms.node(amount) {
@@ -207,8 +206,8 @@ impl Recurrence {
     }
 
     /// The cells on which these depend, and these.
-    fn closure(&self, terms: &Terms, cells: impl IntoIterator<Item = usize>) -> SortedSet<usize> {
-        let (mut found, mut pending) = (SortedSet::new(), Vec::from_iter(cells));
+    fn closure(&self, terms: &Terms, cells: impl IntoIterator<Item = usize>) -> BTreeSet<usize> {
+        let (mut found, mut pending) = (BTreeSet::new(), Vec::from_iter(cells));
         while let Some(cell) = pending.pop() {
             if found.insert(cell) {
                 let reads = [self.step[cell], self.cells.all[cell].position.given]
@@ -278,7 +277,7 @@ impl Recurrence {
 
 /// The values of `key` at which a comparison with one of `keys` in the terms turns.
 fn solutions(terms: &mut Terms, mut pending: Vec<Term>, key: Var, keys: &[Var]) -> Vec<Term> {
-    let (mut found, mut seen) = (vec![], SortedSet::new());
+    let (mut found, mut seen) = (vec![], BTreeSet::new());
     while let Some(t) = pending.pop() {
         let free = terms.free(t);
         if !free.contains(&key) || !keys.iter().any(|other| free.contains(other)) || !seen.insert(t)
@@ -306,7 +305,7 @@ fn solutions(terms: &mut Terms, mut pending: Vec<Term>, key: Var, keys: &[Var]) 
 impl Eval<'_, '_> {
     /// The cells after the loop, if all have closed forms.
     pub(super) fn solve(&mut self, at: Pos, recurrence: &Recurrence) -> Option<State> {
-        let (mut recurrence, mut solved) = (recurrence.clone(), SortedMap::new());
+        let (mut recurrence, mut solved) = (recurrence.clone(), BTreeMap::new());
         let varying = recurrence.varying.clone();
         recurrence.step = recurrence.cells.mixed(&varying, &recurrence.step);
         varying.iter().for_each(|cell| recurrence.localise(self.terms(), *cell));
@@ -317,14 +316,14 @@ impl Eval<'_, '_> {
         {
             solved.insert(cell, total);
         }
-        let flags: SortedMap<_, _> = varying
+        let flags: BTreeMap<_, _> = varying
             .iter()
             .filter_map(|cell| Some((*cell, recurrence.flag(self.terms(), *cell)?)))
-            .lean_collect();
-        let mut is_flag: SortedSet<usize> = flags.keys().copied().collect();
+            .collect();
+        let mut is_flag: BTreeSet<usize> = flags.keys().copied().collect();
         solved.extend(flags);
         // Cells that share a winner are related by its axiom, so the largest group comes first.
-        let mut tried = SortedSet::new();
+        let mut tried = BTreeSet::new();
         while let Some(&cell) = varying.iter().find(|cell| !solved.contains_key(*cell)) {
             let terms = &self.world.terms;
             let open: Vec<usize> =

@@ -23,7 +23,7 @@ use crate::lower::value::is_true;
 use crate::lower::world::Fact;
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, Terms, Var};
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// A loop, as far as it concerns some cells that depend on no others.
 pub(super) struct Selection<'s> {
@@ -93,13 +93,13 @@ impl Selection<'_> {
                 .iter()
                 .flat_map(|cell| &self.cells.all[*cell].position.keys)
                 .copied()
-                .collect::<SortedSet<_>>(),
+                .collect::<BTreeSet<_>>(),
         )
     }
 
     /// Reads at a place that depends on the state only, such as that of the last entry. Equal
     /// states agree on them.
-    fn probes(&self, terms: &Terms) -> SortedSet<Term> {
+    fn probes(&self, terms: &Terms) -> BTreeSet<Term> {
         let is_given =
             |(cell, _): (usize, Term)| is_true(terms, self.cells.all[cell].position.given);
         let reads = self

@@ -12,12 +12,11 @@ use heardof_core::typed::{
     AdapterOp, Builtin, ConsumerOp, Effects, Expr, Function, IntegerOp, Member, Node, Pattern,
     SourceOp, Ty, Typed, WordOp,
 };
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether a field or a size may reach `limit`.
 pub(super) fn reaches(algorithm: &Typed, limit: u64) -> bool {
-    let mut flow =
-        Flow { algorithm, limit, points: vec![], cells: SortedMap::new(), loops: vec![] };
+    let mut flow = Flow { algorithm, limit, points: vec![], cells: BTreeMap::new(), loops: vec![] };
     for function in algorithm.all_functions() {
         if let Ok(body) = &function.body {
             let result = flow.of(body);
@@ -77,7 +76,7 @@ struct Flow<'a> {
     algorithm: &'a Typed,
     limit: u64,
     points: Vec<Point>,
-    cells: SortedMap<Cell<'a>, usize>,
+    cells: BTreeMap<Cell<'a>, usize>,
     /// The sources of the enclosing loops that may add.
     loops: Vec<usize>,
 }
@@ -247,7 +246,7 @@ impl<'a> Flow<'a> {
 
         // No rule on a cycle increases its own operand any more, so the estimates settle.
         let mut estimates = vec![1; self.points.len()];
-        let mut pending: SortedSet<usize> = (0..self.points.len()).collect();
+        let mut pending: BTreeSet<usize> = (0..self.points.len()).collect();
         while let Some(index) = pending.pop_first() {
             let estimate = self.points[index].estimate(&estimates);
             if estimate > estimates[index] {

@@ -24,7 +24,7 @@ use heardof_core::Sort as Data;
 use heardof_core::ir::Op;
 use heardof_core::typed::forged::ForgedNumbers;
 use heardof_core::typed::{Constructor, Expr, Function, NewOp, Node, Ty, Typed, WordOp};
-use heardof_lean::{SortedMap, SortedSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A literal bound has at most this many bits. Nested sizes multiply, so they share the bits.
 const MAX_SIZE_BITS: u32 = 24;
@@ -91,9 +91,9 @@ pub(super) fn least_bound(
     let mut nesting = Nesting {
         algorithm,
         forged,
-        variables: SortedMap::new(),
+        variables: BTreeMap::new(),
         places: vec![],
-        helpers: SortedMap::new(),
+        helpers: BTreeMap::new(),
     };
     let depth =
         algorithm.all_functions().map(|function| nesting.of_function(function)).fold(1, u32::max);
@@ -143,7 +143,7 @@ impl Eval<'_, '_> {
         let terms = self.terms();
         let large = terms.constant(large);
 
-        let mut seen = SortedSet::new();
+        let mut seen = BTreeSet::new();
         let mut trusted = vec![];
         while let Some(t) = pending.pop() {
             match terms.node(t) {
@@ -182,11 +182,11 @@ struct Nesting<'a> {
     algorithm: &'a Typed,
     forged: &'a ForgedNumbers,
     /// By the id of a variable: the count of the expression that it is bound to.
-    variables: SortedMap<u32, u32>,
+    variables: BTreeMap<u32, u32>,
     /// The same for the collections that are assigned.
     places: Vec<(&'a Expr, u32)>,
     /// By the index of a helper.
-    helpers: SortedMap<usize, u32>,
+    helpers: BTreeMap<usize, u32>,
 }
 
 impl<'a> Nesting<'a> {

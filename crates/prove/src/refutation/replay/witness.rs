@@ -17,8 +17,7 @@ pub use heardof_core::round::Act;
 use heardof_core::round::{self, Round};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Pid, Sort};
-use heardof_lean::LeanCollect;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 
 /// The state of a counterexample, and its round. What no formula mentions has the least value of
 /// its type.
@@ -46,8 +45,8 @@ pub fn witness(
     model: &Model,
 ) -> Result<Witness, String> {
     let algorithm = machine.algorithm();
-    let assumed: SortedSet<&str> =
-        condition.hypotheses.iter().filter_map(|h| h.origin().round()).lean_collect();
+    let assumed: BTreeSet<&str> =
+        condition.hypotheses.iter().filter_map(|h| h.origin().round()).collect();
     if assumed.len() > 1 {
         return Err("it shows several rounds".into());
     }
