@@ -203,7 +203,7 @@ fn show_event(name: &str, event: Event) {
     }
 }
 
-fn details<R>(notes: &[String], assessment: &Assessment<R>) -> String {
+fn details<R>(notes: &[impl std::fmt::Display], assessment: &Assessment<R>) -> String {
     let notes: String = notes.iter().map(|note| format!("note: {note}\n")).collect();
     notes + &report::requirements_text(assessment)
 }

@@ -43,7 +43,7 @@ struct Finding {
     rounds: usize,
 }
 
-pub fn run(root: &Path, arguments: &[String]) -> Fallible<ExitCode> {
+pub(crate) fn run(root: &Path, arguments: &[String]) -> Fallible<ExitCode> {
     if arguments.iter().any(|argument| argument == "--help" || argument == "-h") {
         println!("{HELP}");
         return Ok(ExitCode::SUCCESS);

@@ -9,14 +9,14 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 
 /// The user's cache. Without a home directory, it is in `target`.
-pub fn directory(root: &Path) -> PathBuf {
+pub(crate) fn directory(root: &Path) -> PathBuf {
     let base = Xdg::new().map_or_else(|_| root.join("target/cache"), |xdg| xdg.cache_dir());
     base.join("heardof")
 }
 
 /// Returns the subdirectory of `cache` for `name` and `inputs`. If it is missing, `fill` writes its
 /// content.
-pub fn entry(
+pub(crate) fn entry(
     cache: &Path,
     name: &str,
     inputs: impl Hash,
@@ -38,7 +38,7 @@ pub fn entry(
 }
 
 /// Waits for the lock `name` in `directory`, and holds it until the file is dropped.
-pub fn lock(directory: &Path, name: &str) -> Fallible<File> {
+pub(crate) fn lock(directory: &Path, name: &str) -> Fallible<File> {
     fs::create_dir_all(directory)?;
     let path = directory.join(format!("{name}.lock"));
     let file = File::create(&path)?;

@@ -23,7 +23,7 @@ const STEP_LIMIT: Duration = Duration::from_hours(2);
 const SEARCH_GRACE: Duration = Duration::from_mins(15);
 
 /// Runs the command. It succeeds only if every step has run and passed.
-pub fn run(root: &Path, arguments: &[String]) -> Fallible<ExitCode> {
+pub(crate) fn run(root: &Path, arguments: &[String]) -> Fallible<ExitCode> {
     if arguments.iter().any(|argument| argument == "--help" || argument == "-h") {
         println!("{HELP}");
         return Ok(ExitCode::SUCCESS);

@@ -35,7 +35,7 @@ signal-hook = { version = "0.3", default-features = false }
 const EXAMPLES: [&str; 5] = ["counter", "inventory", "kv", "sqlite", "token"];
 
 /// Returns a finding for each crate that does not compile. Cargo prints why.
-pub fn run(root: &Path) -> Fallible<Vec<String>> {
+pub(crate) fn run(root: &Path) -> Fallible<Vec<String>> {
     let directory = root.join("target/documented");
     let _lock = lock(&directory, "documented")?;
     let sources = directory.join("sources");

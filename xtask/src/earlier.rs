@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Where the programs are, relative to the root of the workspace.
-pub const DIRECTORY: &str = "target/earlier";
+pub(crate) const DIRECTORY: &str = "target/earlier";
 
 /// The default feature of the store is an allocator written in C, which only adds build time here.
 const BUILD: &str =
@@ -33,7 +33,7 @@ const REPLICAS: [&str; 4] = [
 ];
 
 /// Returns a directory with the [`PROGRAMS`].
-pub fn run(root: &Path) -> Fallible<PathBuf> {
+pub(crate) fn run(root: &Path) -> Fallible<PathBuf> {
     let directory = root.join(DIRECTORY);
     let _lock = lock(&directory, "earlier")?;
     let read = |path| fs::read(root.join(path));

@@ -8,11 +8,11 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// A rolling upgrade must work from this release, and its documented programs must keep working.
-pub const LAST_RELEASE: Release = Release { name: "0.1.7", commit: "74fcab55" };
+pub(crate) const LAST_RELEASE: Release = Release { name: "0.1.7", commit: "74fcab55" };
 
 /// A version that users may run.
 #[derive(Clone, Copy, Debug)]
-pub struct Release {
+pub(crate) struct Release {
     /// The version number.
     pub name: &'static str,
     /// The abbreviated hash of its Git commit.
@@ -23,7 +23,7 @@ pub struct Release {
 ///
 /// # Errors
 /// If the clone does not contain its commit.
-pub fn extract(root: &Path, release: Release, directory: &Path) -> Fallible<()> {
+pub(crate) fn extract(root: &Path, release: Release, directory: &Path) -> Fallible<()> {
     let Release { name, commit } = release;
     let mut lookup = Command::new("git");
     lookup

@@ -23,7 +23,7 @@ const COMMANDS: [&str; 5] = [
 ];
 
 /// Returns the installed program. After a failure the temporary directory stays.
-pub fn run(root: &Path) -> Fallible<PathBuf> {
+pub(crate) fn run(root: &Path) -> Fallible<PathBuf> {
     let home = env::temp_dir().join(format!("heardof-installed-{}", std::process::id()));
     fs::create_dir(&home)?;
     let packages = unpack_all(root, &home.join("crates"))?;

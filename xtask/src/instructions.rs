@@ -43,7 +43,7 @@ const UNMEASURED: [&str; 16] = [
 ];
 
 /// A count and its budget.
-pub struct Measured {
+pub(crate) struct Measured {
     what: String,
     value: f64,
     budget: f64,
@@ -51,7 +51,7 @@ pub struct Measured {
 
 impl Measured {
     /// A count of zero fails too: the counting has missed the work.
-    pub fn passes(&self) -> bool {
+    pub(crate) fn passes(&self) -> bool {
         self.value > 0.0 && self.value <= self.budget
     }
 }
@@ -65,12 +65,12 @@ impl std::fmt::Display for Measured {
     }
 }
 
-pub fn has_valgrind() -> bool {
+pub(crate) fn has_valgrind() -> bool {
     Command::new("valgrind").arg("--version").output().is_ok()
 }
 
 /// Builds and measures.
-pub fn run(root: &Path) -> Fallible<Vec<Measured>> {
+pub(crate) fn run(root: &Path) -> Fallible<Vec<Measured>> {
     let unoptimised =
         UNMEASURED.map(|name| format!("--config=profile.release.package.'{name}'.opt-level=0"));
     let built = crate::manifest::cargo(root)

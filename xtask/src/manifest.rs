@@ -10,26 +10,26 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Parses `Cargo.toml` in `directory`.
-pub fn read(directory: &Path) -> Fallible<toml::Table> {
+pub(crate) fn read(directory: &Path) -> Fallible<toml::Table> {
     let path = directory.join("Cargo.toml");
     Ok(fs::read_to_string(&path)?.parse().map_err(at(&path))?)
 }
 
 /// The workspace's profiles as TOML. Another workspace needs them to share its artifacts.
-pub fn profiles(root: &Path) -> Fallible<String> {
+pub(crate) fn profiles(root: &Path) -> Fallible<String> {
     let mut manifest = read(root)?;
     manifest.retain(|section, _| section == "profile");
     Ok(manifest.to_string())
 }
 
 /// The absolute path of the workspace's target directory.
-pub fn target_directory(root: &Path) -> Fallible<PathBuf> {
+pub(crate) fn target_directory(root: &Path) -> Fallible<PathBuf> {
     let target = env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), Into::into);
     Ok(std::path::absolute(&target).map_err(at(&target))?)
 }
 
 /// Cargo, to be run in `directory`.
-pub fn cargo(directory: &Path) -> Command {
+pub(crate) fn cargo(directory: &Path) -> Command {
     let mut command = Command::new(env!("CARGO"));
     command.current_dir(directory);
     // Without `cargo run`, rustup would obey the toolchain file of each dependency.

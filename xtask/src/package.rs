@@ -21,7 +21,7 @@ const SHARED_FIELDS: [&str; 4] = ["license", "repository", "rust-version", "vers
 const REQUIRED_FIELDS: [&str; 5] = ["categories", "description", "include", "keywords", "readme"];
 
 /// Returns what is wrong with the packages.
-pub fn run(root: &Path) -> Fallible<Vec<String>> {
+pub(crate) fn run(root: &Path) -> Fallible<Vec<String>> {
     let workspace = manifest::read(root)?;
     let shared = workspace.get("workspace").and_then(|section| section.get("package"));
     let shared = shared.ok_or("Cargo.toml has no section `workspace.package`")?;
@@ -56,7 +56,7 @@ pub fn run(root: &Path) -> Fallible<Vec<String>> {
 
 /// Packages each published crate, and unpacks it into `unpacked/NAME`. Returns the names, each with
 /// the bytes of its archive.
-pub fn unpack_all(root: &Path, unpacked: &Path) -> Fallible<Vec<(String, u64)>> {
+pub(crate) fn unpack_all(root: &Path, unpacked: &Path) -> Fallible<Vec<(String, u64)>> {
     let target = manifest::target_directory(root)?;
     let packages = published(root)?;
 

@@ -27,7 +27,7 @@ pages in one file.
 ";
 
 /// Writes the files into `site`, and returns the number of pages.
-pub fn run(root: &Path, site: &Path) -> Fallible<usize> {
+pub(crate) fn run(root: &Path, site: &Path) -> Fallible<usize> {
     let sources = read_files(&root.join("docs/book/src"))?;
     let files = Vec::from_iter(sources.iter().map(|(name, text)| (name.as_str(), text.as_str())));
     let book = Book { files: &files, omitted: &[] };

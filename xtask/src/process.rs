@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Status {
+pub(crate) enum Status {
     Passed,
     Failed,
     TimedOut,
@@ -34,7 +34,7 @@ impl fmt::Display for Status {
 }
 
 /// Runs commands within one overall limit. All times count from its creation.
-pub struct Supervisor {
+pub(crate) struct Supervisor {
     start: Instant,
     limit: Duration,
     interrupted: Arc<AtomicBool>,
@@ -42,12 +42,12 @@ pub struct Supervisor {
 
 impl Supervisor {
     #[expect(clippy::disallowed_methods, reason = "the limits are in real time")]
-    pub fn new(limit: Duration) -> Supervisor {
+    pub(crate) fn new(limit: Duration) -> Supervisor {
         Supervisor { start: Instant::now(), limit, interrupted: Arc::default() }
     }
 
     /// Each command has its own process group, which the signals of the terminal do not reach.
-    pub fn stop_on_signals(self) -> Result<Supervisor, String> {
+    pub(crate) fn stop_on_signals(self) -> Result<Supervisor, String> {
         for signal in TERM_SIGNALS {
             signal_hook::flag::register(*signal, self.interrupted.clone())
                 .map_err(|error| format!("cannot handle signal {signal}: {error}"))?;
@@ -55,16 +55,16 @@ impl Supervisor {
         Ok(self)
     }
 
-    pub fn elapsed(&self) -> Duration {
+    pub(crate) fn elapsed(&self) -> Duration {
         self.start.elapsed()
     }
 
-    pub fn is_over(&self) -> bool {
+    pub(crate) fn is_over(&self) -> bool {
         self.reason_to_stop(self.limit).is_some()
     }
 
     /// Runs `command` until `deadline` at most, and prints it unless it passes.
-    pub fn run(&self, mut command: Command, deadline: Duration) -> Result<Status, String> {
+    pub(crate) fn run(&self, mut command: Command, deadline: Duration) -> Result<Status, String> {
         #[cfg(unix)]
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
         command.stdin(Stdio::null());

@@ -35,7 +35,7 @@ enum Program {
 }
 
 /// Builds the programs, and says where the store is.
-pub fn run(root: &Path) -> Fallible<PathBuf> {
+pub(crate) fn run(root: &Path) -> Fallible<PathBuf> {
     let target = root.join("target");
     let counting = target.join("counting");
     let (counts, storage) = (counting.join("counts"), counting.join("storage"));
@@ -108,7 +108,7 @@ fn build(root: &Path, target: &Path, flag: &str) -> Fallible<()> {
     )
 }
 
-pub fn finish(command: &mut Command) -> Fallible<()> {
+pub(crate) fn finish(command: &mut Command) -> Fallible<()> {
     let status = command.status().map_err(|error| format!("{command:?}: {error}"))?;
     if status.success() { Ok(()) } else { Err(format!("{command:?}: {status}").into()) }
 }

@@ -1,6 +1,7 @@
 //! `solver`: makes sure that there is an SMT solver for the prover.
 
 #[path = "../../crates/logic/src/solver/fetch.rs"]
+#[allow(unreachable_pub, reason = "its own crate exports it")]
 mod fetch;
 
 use crate::Fallible;
@@ -11,7 +12,7 @@ use std::process::{Command, Stdio};
 const OLDEST: [u32; 3] = [4, 8, 12];
 
 /// Says which z3 will be used, after fetching one into `target/solver` if need be.
-pub fn run(root: &Path) -> Fallible<String> {
+pub(crate) fn run(root: &Path) -> Fallible<String> {
     if let Some(version) = version("z3").filter(|v| *v >= OLDEST) {
         return Ok(format!("z3 {} on the PATH", text(version)));
     }

@@ -26,7 +26,7 @@ const RUN_LIMIT: Duration = Duration::from_mins(10);
 const WARM_UP: &str = "algorithms/src/one_third_rule.rs";
 
 /// Runs the command. It succeeds only if every algorithm is certified.
-pub fn run(root: &Path, arguments: &[String]) -> Fallible<ExitCode> {
+pub(crate) fn run(root: &Path, arguments: &[String]) -> Fallible<ExitCode> {
     if arguments.iter().any(|argument| argument == "--help" || argument == "-h") {
         println!("{HELP}");
         return Ok(ExitCode::SUCCESS);
@@ -161,7 +161,7 @@ impl Runner {
 
 /// Builds the program for release.
 /// A release build of `heardof`.
-pub fn build(root: &Path, supervisor: &Supervisor) -> Fallible<PathBuf> {
+pub(crate) fn build(root: &Path, supervisor: &Supervisor) -> Fallible<PathBuf> {
     let mut command = cargo(root);
     command.args(["build", "--release", "-p", "heardof-catalogue", "--bin", "heardof"]);
     match supervisor.run(command, Duration::MAX)? {

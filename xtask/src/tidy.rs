@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 /// A violation: where and what.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Finding {
+pub(crate) struct Finding {
     file: String,
     line: usize,
     what: String,
@@ -121,7 +121,7 @@ const IO: [&str; 7] =
     ["time::Instant", "std::thread", "std::net", "std::fs", "std::io", "std::env", "println!"];
 
 /// All findings in the project at `root`.
-pub fn run(root: &Path) -> Fallible<Vec<Finding>> {
+pub(crate) fn run(root: &Path) -> Fallible<Vec<Finding>> {
     let mut findings = vec![];
     let architecture = fs::read_to_string(root.join("ARCHITECTURE.md"))?;
     let files = files(root)?;

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 /// Without `texts` it writes all twins, and otherwise those whose path contains one of them.
-pub fn run(root: &Path, texts: &[String]) -> Fallible<ExitCode> {
+pub(crate) fn run(root: &Path, texts: &[String]) -> Fallible<ExitCode> {
     let mut names = [twins::names("testdata")?, twins::names("site/testdata")?].concat();
     names.retain(|name| !root.join(name).exists());
     if let Some(text) = texts.iter().find(|text| !names.iter().any(|name| name.contains(*text))) {

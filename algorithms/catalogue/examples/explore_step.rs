@@ -5,6 +5,8 @@
 //! earlier round loses one message. The exit code is 1 if a step at round 200 takes more than twice
 //! as long.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 #[path = "../tests/program/explore/client.rs"]
 mod client;
 

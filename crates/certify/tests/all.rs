@@ -1,5 +1,7 @@
 //! The tests of the certificate checker that know it from outside.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod campaign;
 mod certificates;
 #[path = "../examples/corruptions/corrupt.rs"]

@@ -30,7 +30,7 @@ const ALLOWED: Effects =
 const TIMED: Effects = Effects::ROUND.union(Effects::PHASE);
 
 /// A part of a formula, as a function of at most two processes.
-pub struct Atom {
+pub(crate) struct Atom {
     /// Its code, which takes the systems of the formula.
     pub code: Fragment,
     /// The sort of its value.
@@ -47,7 +47,7 @@ pub struct Atom {
 
 /// The processes that an argument of an atom can be.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Argument {
+pub(crate) enum Argument {
     /// Those that follow the text. No other process has a state.
     Any,
     /// The coordinator of the system with this number.
@@ -56,7 +56,7 @@ pub enum Argument {
 
 /// `s[i]` in an atom.
 #[derive(Clone, Copy, Debug)]
-pub struct Lookup {
+pub(crate) struct Lookup {
     /// The number of `s` among the systems of the formula.
     pub system: usize,
     /// The number of `i` among the arguments.
@@ -67,7 +67,7 @@ pub struct Lookup {
 
 /// The atoms of the specification functions with these numbers; `None` if they read current states
 /// in a way that atoms cannot describe. Initial states are not covered.
-pub fn atoms(program: &Program, specs: &[usize]) -> Option<Vec<Atom>> {
+pub(crate) fn atoms(program: &Program, specs: &[usize]) -> Option<Vec<Atom>> {
     let typed = program.typed();
     let mut finder = Finder {
         typed,

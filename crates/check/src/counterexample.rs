@@ -267,7 +267,7 @@ pub(crate) struct PanicCauses {
 impl Stepper<'_> {
     /// A round from `row` to a state that `target` is the canonical form of (or, if `exact`, to
     /// that very row).
-    pub fn concrete(
+    pub(crate) fn concrete(
         &mut self,
         row: &[u32],
         firsts: &[u32],

@@ -21,7 +21,7 @@ mod lens;
 mod moves;
 mod set;
 
-pub use layers::states_by_layer;
+pub(crate) use layers::states_by_layer;
 
 use crate::explore::{Explored, Halt, Reach, explore_beside};
 use crate::joint::Numbered;
@@ -49,7 +49,7 @@ const GROWTH: u64 = 4;
 
 /// Whether the diagrams can decide everything that an exploration under these rules has to. All that
 /// is not listed here needs rows.
-pub fn is_eligible(stepper: &Stepper<'_>, judge: &Judge<'_>, rules: &[Numbered]) -> bool {
+pub(crate) fn is_eligible(stepper: &Stepper<'_>, judge: &Judge<'_>, rules: &[Numbered]) -> bool {
     let set = stepper.set;
     let is_of_single_processes = |Numbered { rule, .. }: &Numbered| {
         rule.is_local() && !rule.reads_state && rule.disturbance == Disturbance::Any
@@ -69,7 +69,7 @@ pub fn is_eligible(stepper: &Stepper<'_>, judge: &Judge<'_>, rules: &[Numbered])
 
 /// As [`explore`](crate::explore::explore), with this engine. If the result has a
 /// [summary](Explored::summary), it does not list all states.
-pub fn explore(
+pub(crate) fn explore(
     engine: Engine,
     stepper: &mut Stepper<'_>,
     judge: &mut Judge<'_>,

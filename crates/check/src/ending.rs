@@ -20,7 +20,7 @@ const MAX_SUCCESSORS: u64 = 20_000;
 /// The smallest number of processes for which the predicates end every run of some initial
 /// configuration. This is a search in small systems within a fixed budget, so `None` does not show
 /// that runs go on.
-pub fn runs_end(machine: &dyn Machine) -> Option<usize> {
+pub(crate) fn runs_end(machine: &dyn Machine) -> Option<usize> {
     let changing = Effects::STATE
         | Effects::OCCURRING_VALUES
         | Effects::ROUND

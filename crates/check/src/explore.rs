@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// What was reached from one first configuration.
-pub struct Explored {
+pub(crate) struct Explored {
     /// The inputs, one for each process.
     pub inputs: Vec<Datum>,
     /// The first local states.
@@ -51,7 +51,7 @@ pub struct Explored {
 }
 
 /// What is known of states that are not listed.
-pub struct Summary {
+pub(crate) struct Summary {
     /// Their number, without symmetry.
     pub states: u128,
     /// Some of those whose steps were explored. They have no parents.
@@ -70,7 +70,7 @@ const SAMPLED_STATES: usize = 64;
 
 /// Another search, which gets a turn before each state. If it has a result, the exploration ends with
 /// that.
-pub type Rival<'a> = &'a mut dyn FnMut(
+pub(crate) type Rival<'a> = &'a mut dyn FnMut(
     &mut Stepper<'_>,
     &mut Judge<'_>,
     &Explored,
@@ -78,7 +78,7 @@ pub type Rival<'a> = &'a mut dyn FnMut(
 
 /// A violation in an exploration.
 #[derive(Clone, Debug)]
-pub struct Found {
+pub(crate) struct Found {
     /// What is violated.
     pub what: Broken,
     /// The state in which, or from which.
@@ -89,7 +89,7 @@ pub struct Found {
 
 /// What is violated.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Broken {
+pub(crate) enum Broken {
     /// The specification function of this number is false, or panics.
     Spec(usize),
     /// A step has no result.
@@ -98,7 +98,7 @@ pub enum Broken {
 
 /// Whether the `#[safety]` predicates end every run of an initial configuration. The worst is last.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum CutOff {
+pub(crate) enum CutOff {
     /// Some run repeats a state, reaches an unexplored one, or lasts until all have halted.
     None,
     /// Every run ends, but some only after a process has halted.
@@ -109,29 +109,29 @@ pub enum CutOff {
 
 /// What several explorations may take together.
 #[derive(Debug)]
-pub struct Budget {
+pub(crate) struct Budget {
     limit: u64,
     spent: AtomicU64,
 }
 
 impl Budget {
     /// So many successors.
-    pub fn new(limit: u64) -> Budget {
+    pub(crate) fn new(limit: u64) -> Budget {
         Budget { limit, spent: AtomicU64::new(0) }
     }
     /// Whether it was not enough.
-    pub fn overspent(&self) -> bool {
+    pub(crate) fn overspent(&self) -> bool {
         self.spent.load(Ordering::Relaxed) > self.limit
     }
     /// Counts so many.
-    pub fn spend(&self, successors: u64) {
+    pub(crate) fn spend(&self, successors: u64) {
         self.spent.fetch_add(successors, Ordering::Relaxed);
     }
 }
 
 /// How far to go.
 #[derive(Clone, Copy, Debug)]
-pub struct Reach<'a> {
+pub(crate) struct Reach<'a> {
     /// Rounds, where the text tells them apart.
     pub rounds: usize,
     /// Rounds from the first state, whatever the text tells apart; `None`: no limit.
@@ -148,12 +148,12 @@ pub struct Reach<'a> {
 
 impl Reach<'_> {
     /// Whether functions of this kind are evaluated on every state.
-    pub fn wants(&self, kind: &SpecKind) -> bool {
+    pub(crate) fn wants(&self, kind: &SpecKind) -> bool {
         *kind == SpecKind::Property || !self.goals_only && matches!(kind, SpecKind::Invariant(_))
     }
 
     /// Whether `round` is explored, after so many others.
-    pub fn goes_on(&self, stepper: &Stepper<'_>, round: usize, depth: u32) -> bool {
+    pub(crate) fn goes_on(&self, stepper: &Stepper<'_>, round: usize, depth: u32) -> bool {
         !(stepper.set.facts.uses_round && round >= self.rounds)
             && self.depth.is_none_or(|most| depth < most)
     }
@@ -161,7 +161,7 @@ impl Reach<'_> {
 
 /// Why an exploration did not end.
 #[derive(Debug)]
-pub enum Halt {
+pub(crate) enum Halt {
     /// More states than allowed, or no budget left for more.
     States(u64),
     /// A state with too many complete assignments.
@@ -181,12 +181,12 @@ pub enum Halt {
 
 impl Halt {
     /// Fails if a signal of the stepper is set.
-    pub fn poll(stepper: &Stepper<'_>) -> Result<(), Halt> {
+    pub(crate) fn poll(stepper: &Stepper<'_>) -> Result<(), Halt> {
         stepper.signals.limit().map_or(Ok(()), |limit| Err(Halt::Interrupted(limit)))
     }
 
     /// The stuck step, or the reason to halt if the step is too large.
-    pub fn unless_stuck(trouble: Trouble) -> Result<StuckAt, Halt> {
+    pub(crate) fn unless_stuck(trouble: Trouble) -> Result<StuckAt, Halt> {
         match trouble {
             Trouble::Stuck(at) => Ok(at),
             Trouble::TooLarge { assignments } => Err(Halt::Assignments(assignments)),
@@ -198,7 +198,7 @@ impl Halt {
 
 /// Explores from `inputs`, under one rule for each round of the phase; `None` if the inputs violate
 /// an `#[initial]`.
-pub fn explore(
+pub(crate) fn explore(
     stepper: &mut Stepper<'_>,
     judge: &mut Judge<'_>,
     rules: &[Numbered],
@@ -209,7 +209,7 @@ pub fn explore(
 }
 
 /// The same, unless the rival finishes first.
-pub fn explore_beside(
+pub(crate) fn explore_beside(
     stepper: &mut Stepper<'_>,
     judge: &mut Judge<'_>,
     rules: &[Numbered],
@@ -425,7 +425,7 @@ impl Frontier {
 
 impl Explored {
     /// No state yet.
-    pub fn new(inputs: &[Datum], width: usize) -> Explored {
+    pub(crate) fn new(inputs: &[Datum], width: usize) -> Explored {
         Explored {
             inputs: inputs.to_vec(),
             firsts: vec![],
@@ -447,13 +447,13 @@ impl Explored {
     }
 
     /// The number of its states. It saturates.
-    pub fn count(&self) -> u64 {
+    pub(crate) fn count(&self) -> u64 {
         let count = self.summary.as_ref().map_or(self.states.len() as u128, |it| it.states);
         count.try_into().unwrap_or(u64::MAX)
     }
 
     /// Adds the work of the unfinished exploration `rows`, and its first states to the sample.
-    pub fn take_over_from(&mut self, rows: &Explored) {
+    pub(crate) fn take_over_from(&mut self, rows: &Explored) {
         self.generated += rows.generated;
 
         let Some(Summary { sample, .. }) = self.summary.as_deref_mut() else { return };
@@ -486,7 +486,7 @@ impl Explored {
     }
 
     /// Whether the predicates end every run.
-    pub fn cut_off(
+    pub(crate) fn cut_off(
         &self,
         stepper: &mut Stepper<'_>,
         rules: &[Numbered],
@@ -542,7 +542,7 @@ impl Explored {
     }
 
     /// The states from the first to `state`.
-    pub fn path(&self, state: usize) -> Vec<Vec<u32>> {
+    pub(crate) fn path(&self, state: usize) -> Vec<Vec<u32>> {
         let mut path = vec![self.states.row(state).to_vec()];
         let mut at = state;
         while self.parents[at] as usize != at {

@@ -13,13 +13,13 @@ use std::collections::BTreeSet;
 
 /// A set of fields of the state.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub struct Fields(u64);
+pub(crate) struct Fields(u64);
 
 impl Fields {
     /// No field.
-    pub const NONE: Fields = Fields(0);
+    pub(crate) const NONE: Fields = Fields(0);
     /// The whole state.
-    pub const ALL: Fields = Fields(u64::MAX);
+    pub(crate) const ALL: Fields = Fields(u64::MAX);
 
     /// The field with this index in the declaration; the whole state if the index does not fit.
     fn only(index: usize) -> Fields {
@@ -27,7 +27,7 @@ impl Fields {
     }
     /// The fields for which `is_member` says so, in the order of the declaration.
     #[inline]
-    pub fn of(is_member: impl IntoIterator<Item = bool>) -> Fields {
+    pub(crate) fn of(is_member: impl IntoIterator<Item = bool>) -> Fields {
         let (mut all, mut bit) = (0, 1u64);
         for is_member in is_member {
             if is_member {
@@ -39,20 +39,20 @@ impl Fields {
     }
     /// A hash below 256.
     #[inline]
-    pub fn digest(self) -> usize {
+    pub(crate) fn digest(self) -> usize {
         (self.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 56) as usize
     }
     /// Whether the sets have a field in common.
     #[inline]
-    pub fn intersects(self, other: Fields) -> bool {
+    pub(crate) fn intersects(self, other: Fields) -> bool {
         self.0 & other.0 != 0
     }
     /// Whether the field with this index is in the set.
-    pub fn contains(self, index: usize) -> bool {
+    pub(crate) fn contains(self, index: usize) -> bool {
         self.0 >> index.min(63) & 1 == 1
     }
     /// The fields of both sets.
-    pub fn union(self, other: Fields) -> Fields {
+    pub(crate) fn union(self, other: Fields) -> Fields {
         Fields(self.0 | other.0)
     }
 }
@@ -60,7 +60,7 @@ impl Fields {
 /// What a formula depends on besides its fields, the number of processes and the parameters. Each
 /// variant includes the earlier ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Scope {
+pub(crate) enum Scope {
     /// Nothing.
     Fields,
     /// The round, the coordinator, the kernel, and the ids of the processes that are its arguments.
@@ -71,7 +71,7 @@ pub enum Scope {
 
 /// What a formula reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Footprint {
+pub(crate) struct Footprint {
     /// The fields of its first argument, and those of all other processes. Without arguments, both
     /// are the fields of any process.
     pub fields: [Fields; 2],
@@ -81,12 +81,12 @@ pub struct Footprint {
 
 impl Footprint {
     /// That of a formula about which nothing is known.
-    pub const EVERYTHING: Footprint =
+    pub(crate) const EVERYTHING: Footprint =
         Footprint { fields: [Fields::ALL; 2], scope: Scope::Everything };
 
     /// The footprint of `body`, a formula over the processes `arguments`. An effect that is not
     /// listed here makes it `EVERYTHING`.
-    pub fn of(typed: &Typed, body: &Expr, arguments: &[Variable]) -> Footprint {
+    pub(crate) fn of(typed: &Typed, body: &Expr, arguments: &[Variable]) -> Footprint {
         let timeless = Effects::STATE
             | Effects::QUANTIFIES
             | Effects::COUNTS
@@ -124,7 +124,7 @@ impl Footprint {
     }
 
     /// That of two formulas together.
-    pub fn union(self, other: Footprint) -> Footprint {
+    pub(crate) fn union(self, other: Footprint) -> Footprint {
         Footprint {
             fields: [0, 1].map(|k| self.fields[k].union(other.fields[k])),
             scope: self.scope.max(other.scope),
@@ -132,14 +132,14 @@ impl Footprint {
     }
 
     /// That of a formula over two processes which is evaluated in both orders.
-    pub fn both_ways(self) -> Footprint {
+    pub(crate) fn both_ways(self) -> Footprint {
         Footprint { fields: [self.fields[0].union(self.fields[1]); 2], ..self }
     }
 }
 
 /// What the functions of a round depend on besides their mailbox.
 #[derive(Clone, Copy, Debug)]
-pub struct RoundDependence {
+pub(crate) struct RoundDependence {
     /// That of `send` and `halted`.
     pub send: Dependence,
     /// That of `update`.
@@ -154,7 +154,7 @@ pub struct RoundDependence {
 
 /// What functions of a process depend on.
 #[derive(Clone, Copy, Debug)]
-pub struct Dependence {
+pub(crate) struct Dependence {
     /// The fields of the state that they read or write. All others stay as they are.
     pub fields: Fields,
     /// What they read of the context.
@@ -163,7 +163,7 @@ pub struct Dependence {
 
 impl RoundDependence {
     /// That of a round about which nothing is known.
-    pub const EVERYTHING: RoundDependence = RoundDependence {
+    pub(crate) const EVERYTHING: RoundDependence = RoundDependence {
         send: Dependence::EVERYTHING,
         update: Dependence::EVERYTHING,
         ready: Dependence::EVERYTHING,
@@ -172,7 +172,7 @@ impl RoundDependence {
     };
 
     /// That of each round of the phase.
-    pub fn all(typed: &Typed) -> impl Iterator<Item = RoundDependence> {
+    pub(crate) fn all(typed: &Typed) -> impl Iterator<Item = RoundDependence> {
         typed.rounds.iter().map(|round| {
             let send = Dependence::of(typed, typed.halted.iter().chain([&round.send]));
             let sends_call = Self::may_send_call(typed, &round.send).then_some(&round.send);
@@ -193,7 +193,8 @@ impl RoundDependence {
 
 impl Dependence {
     /// That of a function about which nothing is known.
-    pub const EVERYTHING: Dependence = Dependence { fields: Fields::ALL, effects: Effects::ALL };
+    pub(crate) const EVERYTHING: Dependence =
+        Dependence { fields: Fields::ALL, effects: Effects::ALL };
 
     /// That of functions whose first parameter is the state.
     fn of<'t>(typed: &Typed, functions: impl IntoIterator<Item = &'t Function>) -> Dependence {
@@ -213,7 +214,7 @@ impl Dependence {
     }
 
     /// Whether the result may differ between processes with the same state and mailbox.
-    pub fn reads_identity(self) -> bool {
+    pub(crate) fn reads_identity(self) -> bool {
         self.effects.intersects(Effects::OWN_ID | Effects::COORDINATOR)
     }
 }
@@ -240,7 +241,7 @@ fn written(update: &Function) -> Fields {
 }
 
 /// The place that the node itself changes.
-pub fn assigned(e: &Expr) -> Option<&Expr> {
+pub(crate) fn assigned(e: &Expr) -> Option<&Expr> {
     match &e.node {
         Node::Set(place, _) => Some(place),
         Node::Builtin(op, args) if op.effects().contains(Effects::ASSIGNS) => args.first(),
@@ -256,7 +257,7 @@ fn looked_up(e: &Expr) -> Option<&Expr> {
 /// The fields that `body` and its callees read of the expressions that satisfy `is_state`. A state
 /// is followed through `let` and into helpers; any other use than the selection of a field reads
 /// all of it.
-pub fn fields_read(typed: &Typed, body: &Expr, is_state: &dyn Fn(&Expr) -> bool) -> Fields {
+pub(crate) fn fields_read(typed: &Typed, body: &Expr, is_state: &dyn Fn(&Expr) -> bool) -> Fields {
     let mut callees = vec![];
     body.walk(&mut |e| {
         callees.extend(if let Node::Call(callee, _) = e.node {

@@ -23,7 +23,7 @@ const FIXED: Effects = Effects::ROUND
 const LOCAL: Effects = Effects::ASSIGNS.union(Effects::NUMBERING);
 
 /// A conjunct of a state formula.
-pub struct Conjunct {
+pub(crate) struct Conjunct {
     /// What it reads of the current state.
     pub reads: Reads,
     /// The formula: for `One`, `Leader` and `Two` the body of the quantifier, as a function of its
@@ -41,7 +41,7 @@ pub struct Conjunct {
 impl Conjunct {
     /// From now on the initial states differ from state to state, so a table over local states
     /// cannot depend on those of others.
-    pub fn firsts_vary(&mut self) {
+    pub(crate) fn firsts_vary(&mut self) {
         if let Some(whole) = self.whole_if_firsts_vary.take() {
             (self.reads, self.body, self.footprint) = (Reads::Whole, whole, Footprint::EVERYTHING);
         }
@@ -50,7 +50,7 @@ impl Conjunct {
 
 /// What a conjunct reads of the current state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reads {
+pub(crate) enum Reads {
     /// `forall(|i| ..)` that reads only s[i].
     One,
     /// `forall(|i| ..)` that reads s[i] and s[s.coordinator()].
@@ -62,7 +62,7 @@ pub enum Reads {
 }
 
 /// The conjuncts of a specification function over one state.
-pub fn conjuncts(program: &Program, function: &Function) -> Vec<Conjunct> {
+pub(crate) fn conjuncts(program: &Program, function: &Function) -> Vec<Conjunct> {
     let Ok(body) = &function.body else { return vec![] };
     let compile = |vars: &[Variable], e: &Expr| {
         Fragment::new(program, Speaks::State, &function.params, vars, e)
@@ -108,7 +108,10 @@ pub fn conjuncts(program: &Program, function: &Function) -> Vec<Conjunct> {
 
 /// For a function over two states of the form `new.forall(|i| body)`, where `body` reads only
 /// old[i] and new[i]: the body.
-pub fn each_process(program: &Program, function: &Function) -> Option<(Fragment, Footprint)> {
+pub(crate) fn each_process(
+    program: &Program,
+    function: &Function,
+) -> Option<(Fragment, Footprint)> {
     let formula = inlined(program.typed(), function.body.as_ref().ok()?);
     let (vars, body) = universal(&formula).filter(|(vars, _)| vars.len() == 1)?;
     let is_foreign = |e: &Expr| match &e.node {
@@ -120,7 +123,7 @@ pub fn each_process(program: &Program, function: &Function) -> Option<(Fragment,
 }
 
 /// Whether a function over one state depends on the phase and the multiset of local states alone.
-pub fn anonymous(function: &Function) -> bool {
+pub(crate) fn anonymous(function: &Function) -> bool {
     let states = Effects::STATE | Effects::INITIAL_STATE | Effects::OCCURRING_VALUES;
     (states | Effects::QUANTIFIES | Effects::COUNTS | Effects::PHASE | Effects::ASSIGNS)
         .contains(function.effects())

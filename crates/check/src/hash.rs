@@ -5,7 +5,7 @@ use std::hash::{BuildHasherDefault, Hash, Hasher};
 
 /// The multiply-and-rotate hash of short integer keys. Not for keys an enemy chooses.
 #[derive(Clone, Copy, Default)]
-pub struct Fast(u64);
+pub(crate) struct Fast(u64);
 
 const MIX: u64 = 0x517c_c1b7_2722_0a95;
 
@@ -39,7 +39,7 @@ impl Hasher for Fast {
 
 /// A map with the fixed hasher.
 #[expect(clippy::disallowed_types, reason = "only the default hasher is random")]
-pub type FastMap<K, V> = std::collections::HashMap<K, V, BuildHasherDefault<Fast>>;
+pub(crate) type FastMap<K, V> = std::collections::HashMap<K, V, BuildHasherDefault<Fast>>;
 
 /// An open-addressing index of items that are numbered from 0 and stored elsewhere. A bucket holds
 /// 32 bits of the hash and the number plus one, so that neither a collision nor growth reads an
@@ -110,7 +110,7 @@ impl Index {
 }
 
 /// Numbers for values: equal values, equal numbers, in the order of first sight.
-pub struct Interner<T> {
+pub(crate) struct Interner<T> {
     index: Index,
     values: Vec<T>,
 }
@@ -123,7 +123,7 @@ impl<T> Default for Interner<T> {
 
 impl<T: Eq + Hash> Interner<T> {
     /// The number of `value`.
-    pub fn number(&mut self, value: T) -> u32 {
+    pub(crate) fn number(&mut self, value: T) -> u32 {
         let mut hasher = Fast::default();
         value.hash(&mut hasher);
         let number =
@@ -134,7 +134,7 @@ impl<T: Eq + Hash> Interner<T> {
         number as u32
     }
     /// The same, with a copy of `value` only if it is new.
-    pub fn number_of(&mut self, value: &T) -> u32
+    pub(crate) fn number_of(&mut self, value: &T) -> u32
     where
         T: Clone,
     {
@@ -148,17 +148,17 @@ impl<T: Eq + Hash> Interner<T> {
         number as u32
     }
     /// The value of a number.
-    pub fn value(&self, k: u32) -> &T {
+    pub(crate) fn value(&self, k: u32) -> &T {
         &self.values[k as usize]
     }
     /// All values, by their numbers.
-    pub fn values(&self) -> &[T] {
+    pub(crate) fn values(&self) -> &[T] {
         &self.values
     }
 }
 
 /// Numbers for lists of any length, which are stored in one arena.
-pub struct Slices<T> {
+pub(crate) struct Slices<T> {
     items: Vec<T>,
     /// Where each list begins, and where the last one ends.
     starts: Vec<u32>,
@@ -174,7 +174,7 @@ impl<T> Default for Slices<T> {
 impl<T: Copy + Eq + Into<u64>> Slices<T> {
     /// The number of `list`. A new list gets the next one.
     #[inline]
-    pub fn number(&mut self, list: &[T]) -> u32 {
+    pub(crate) fn number(&mut self, list: &[T]) -> u32 {
         let mut hasher = Fast(list.len() as u64);
         list.iter().for_each(|item| hasher.write_u64((*item).into()));
 
@@ -189,22 +189,22 @@ impl<T: Copy + Eq + Into<u64>> Slices<T> {
     }
     /// The list with this number.
     #[inline]
-    pub fn get(&self, k: u32) -> &[T] {
+    pub(crate) fn get(&self, k: u32) -> &[T] {
         &self.items[self.starts[k as usize] as usize..self.starts[k as usize + 1] as usize]
     }
     /// How many lists there are.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.index.len
     }
     /// The sum of their lengths.
-    pub fn items(&self) -> usize {
+    pub(crate) fn items(&self) -> usize {
         self.items.len()
     }
 }
 
 /// A set of states, each a row of `width` words, numbered in the order of insertion and stored in
 /// one arena.
-pub struct States {
+pub(crate) struct States {
     width: usize,
     words: Vec<u32>,
     /// The number of the first state of the current layer. `index` has only that layer.
@@ -216,21 +216,21 @@ pub struct States {
 
 impl States {
     /// No state yet.
-    pub fn new(width: usize) -> Self {
+    pub(crate) fn new(width: usize) -> Self {
         States { width, words: vec![], base: 0, index: Index::default(), whole: OnceCell::new() }
     }
     /// How many.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.base + self.index.len
     }
     /// State number `k`.
     #[inline]
-    pub fn row(&self, k: usize) -> &[u32] {
+    pub(crate) fn row(&self, k: usize) -> &[u32] {
         &self.words[k * self.width..(k + 1) * self.width]
     }
     /// The number of `row`, and whether it is new.
     #[inline]
-    pub fn insert(&mut self, row: &[u32]) -> (usize, bool) {
+    pub(crate) fn insert(&mut self, row: &[u32]) -> (usize, bool) {
         assert_eq!(row.len(), self.width);
         if self.base > 0 {
             self.join_layers();
@@ -249,13 +249,13 @@ impl States {
     }
     /// Promises that no row that [`States::insert_all`] gets from now on equals an earlier one. The
     /// index then needs room for one layer only, and stays in the processor's cache.
-    pub fn begin_layer(&mut self) {
+    pub(crate) fn begin_layer(&mut self) {
         self.base = self.len();
         self.index.clear();
     }
     /// Inserts rows that follow each other in `rows`, and calls `on_new` with the position of each
     /// that is new.
-    pub fn insert_all(&mut self, rows: &[u32], mut on_new: impl FnMut(usize)) {
+    pub(crate) fn insert_all(&mut self, rows: &[u32], mut on_new: impl FnMut(usize)) {
         self.whole.take();
         for (batch, start) in rows.chunks(BATCH * self.width).zip((0..).step_by(BATCH)) {
             let mut hashes = [0; BATCH];
@@ -278,7 +278,7 @@ impl States {
     }
     /// The number of `row`, if it is there.
     #[inline]
-    pub fn get(&self, row: &[u32]) -> Option<usize> {
+    pub(crate) fn get(&self, row: &[u32]) -> Option<usize> {
         let index =
             if self.base == 0 { &self.index } else { self.whole.get_or_init(|| self.indexed()) };
         self.find(index, 0, row, hash_of(row)).ok()
@@ -307,7 +307,7 @@ impl States {
 
 /// The processes of a mask.
 #[inline]
-pub fn members(mut mask: u64) -> impl Iterator<Item = usize> {
+pub(crate) fn members(mut mask: u64) -> impl Iterator<Item = usize> {
     std::iter::from_fn(move || {
         let p = (mask != 0).then(|| mask.trailing_zeros() as usize)?;
         mask &= mask - 1;
@@ -316,7 +316,7 @@ pub fn members(mut mask: u64) -> impl Iterator<Item = usize> {
 }
 
 /// The rows that [`States::insert_all`] looks up together.
-pub const BATCH: usize = 32;
+pub(crate) const BATCH: usize = 32;
 
 #[inline]
 fn hash_of(row: &[u32]) -> u64 {

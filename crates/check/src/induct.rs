@@ -36,7 +36,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 /// Combinations looked at for one round before it is refused.
-pub const LIMIT: u128 = 400_000_000;
+pub(crate) const LIMIT: u128 = 400_000_000;
 
 /// The figures of one size.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

@@ -12,7 +12,7 @@ const MAX_ADDED_NODES: usize = 2000;
 
 /// `body` without the calls that pass a system or heard-of sets and whose arguments are all
 /// variables.
-pub fn inlined(typed: &Typed, body: &Expr) -> Expr {
+pub(crate) fn inlined(typed: &Typed, body: &Expr) -> Expr {
     expand(typed, body.clone(), &mut { MAX_ADDED_NODES })
 }
 
@@ -50,7 +50,7 @@ fn expand(typed: &Typed, body: Expr, budget: &mut usize) -> Expr {
 }
 
 /// The operands of `a && b && ..`. A chain that binds variables stays whole.
-pub fn conjuncts(e: &Expr) -> Vec<&Expr> {
+pub(crate) fn conjuncts(e: &Expr) -> Vec<&Expr> {
     match &e.node {
         Node::Op(Op::And, a, b) if !binds(e) => [conjuncts(a), conjuncts(b)].concat(),
         _ => vec![e],
@@ -65,7 +65,7 @@ fn binds(condition: &Expr) -> bool {
 }
 
 /// The variables and the body of a quantifier's closure; `_` gets a variable of its own.
-pub fn quantified(closure: &Expr) -> Option<(Vec<Variable>, &Expr)> {
+pub(crate) fn quantified(closure: &Expr) -> Option<(Vec<Variable>, &Expr)> {
     let closure = closure.closure()?;
     let variable = |((pattern, _), k): (&(Pattern, Ty), u32)| match pattern {
         Pattern::Bind(variable) => Some(variable.clone()),
@@ -76,6 +76,6 @@ pub fn quantified(closure: &Expr) -> Option<(Vec<Variable>, &Expr)> {
 }
 
 /// A variable that no algorithm has.
-pub fn fresh(k: u32) -> Variable {
+pub(crate) fn fresh(k: u32) -> Variable {
     Variable { id: u32::MAX - k, name: "_".into() }
 }

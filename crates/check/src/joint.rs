@@ -29,14 +29,14 @@ use heardof_core::machine::Stuck;
 use product::{Chosen, Product, Seat, count_multisets, multisets};
 use std::rc::Rc;
 
-pub use crate::numbered::Numbered;
+pub(crate) use crate::numbered::Numbered;
 
 /// Complete assignments that a rule of no special shape may cost for one state.
-pub const WHOLE_LIMIT: u128 = 1 << 22;
+pub(crate) const WHOLE_LIMIT: u128 = 1 << 22;
 
 /// What the successors of a state cover.
 #[derive(Clone, Copy, Default, Debug)]
-pub struct Covered {
+pub(crate) struct Covered {
     /// Heard-of assignments; 0: the rule admits none.
     pub assignments: u128,
     /// Products of distinct outcomes, before interchangeable processes are taken together.
@@ -45,7 +45,7 @@ pub struct Covered {
 
 /// Why the successors of a state cannot be listed.
 #[derive(Debug)]
-pub enum Trouble {
+pub(crate) enum Trouble {
     /// A step is stuck.
     Stuck(StuckAt),
     /// Too many complete assignments.
@@ -82,7 +82,7 @@ impl Stepper<'_> {
     /// Calls `emit` with every successor of `row` under the rule, first as its processes come out
     /// of `row`, then in canonical form, and returns what they cover. A successor may come more
     /// than once. None at all: the rule admits no assignment.
-    pub fn successors(
+    pub(crate) fn successors(
         &mut self,
         row: &[u32],
         firsts: &[u32],

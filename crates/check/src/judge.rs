@@ -31,10 +31,10 @@ use heardof_core::{Pid, Program};
 use table::{EVERYBODY, Key, SAME, Verdicts, key};
 use whole::{ByAtoms, Table};
 
-pub use due::{Steps, Together};
+pub(crate) use due::{Steps, Together};
 
 /// All specification functions of an algorithm, prepared.
-pub struct Judge<'a> {
+pub(crate) struct Judge<'a> {
     algorithm: &'a Algorithm,
     /// For each specification function: its conjuncts, if it speaks of one state and has a text.
     pub parts: Vec<Vec<Conjunct>>,
@@ -72,7 +72,7 @@ fn place(reads: Reads) -> Option<usize> {
 
 /// Where verdicts on a row are kept, and what they depend on besides its words.
 #[derive(Clone, Copy)]
-pub struct VerdictKey {
+pub(crate) struct VerdictKey {
     /// The page of each [`Scope`].
     pages: [usize; 3],
     apart: u64,
@@ -108,7 +108,7 @@ impl VerdictKey {
 
 impl<'a> Judge<'a> {
     /// Prepares the specification of an algorithm. Parts of it are evaluated by `text`.
-    pub fn new(text: &'a Interpreted) -> Self {
+    pub(crate) fn new(text: &'a Interpreted) -> Self {
         let a = text.algorithm();
         let readable = |k: usize| {
             let program = text.program().ok()?;
@@ -159,7 +159,7 @@ impl<'a> Judge<'a> {
     }
 
     /// From now on these are the first states.
-    pub fn begin(&mut self, facts: &Facts, firsts: &[u32], byzantine: u64) {
+    pub(crate) fn begin(&mut self, facts: &Facts, firsts: &[u32], byzantine: u64) {
         // Where first and current states cannot meet, it does not matter whose first state is
         // which, and perhaps not how often one occurs.
         let following = firsts.iter().enumerate().filter(|(p, _)| byzantine >> p & 1 == 0);
@@ -175,20 +175,20 @@ impl<'a> Judge<'a> {
     }
 
     /// From now on no row comes twice: verdicts on whole formulas are not worth keeping.
-    pub fn rows_are_new(&mut self) {
+    pub(crate) fn rows_are_new(&mut self) {
         self.rows_recur = false;
     }
 
     /// From now on the first states differ from state to state: a conjunct that reads the first
     /// state of another process than those it quantifies over is no table over local states any
     /// more.
-    pub fn firsts_vary(&mut self) {
+    pub(crate) fn firsts_vary(&mut self) {
         self.parts.iter_mut().flatten().for_each(Conjunct::firsts_vary);
     }
 
     /// The functions over one state that are due before round `k` of the phase, with what makes
     /// them due.
-    pub fn due(&self, k: usize, wanted: impl Fn(&SpecKind) -> bool) -> Vec<usize> {
+    pub(crate) fn due(&self, k: usize, wanted: impl Fn(&SpecKind) -> bool) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
         let here = |kind: &SpecKind| match kind {
             SpecKind::Invariant(Boundary::Phase) => k == 0,
@@ -206,7 +206,7 @@ impl<'a> Judge<'a> {
 
     /// The properties over a state and its successor by round `k`; with `lemmas`, these too: they
     /// argue rather than demand.
-    pub fn step_properties(&self, k: usize, lemmas: bool) -> Vec<usize> {
+    pub(crate) fn step_properties(&self, k: usize, lemmas: bool) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
         let due = |s: &SpecText| match &s.kind {
             SpecKind::Lemma { rounds } => lemmas && (rounds.is_empty() || rounds.contains(name)),
@@ -218,17 +218,21 @@ impl<'a> Judge<'a> {
 
     /// Whether a function has to be evaluated as a whole, or some of it: it reads more than tables
     /// know, or it has no text.
-    pub fn is_whole(&self, spec: usize) -> bool {
+    pub(crate) fn is_whole(&self, spec: usize) -> bool {
         self.native[spec] || self.parts[spec].iter().any(|c| c.reads == Reads::Whole)
     }
 
     /// The fields of the current states that a function reads.
-    pub fn fields(&self, spec: usize) -> Fields {
+    pub(crate) fn fields(&self, spec: usize) -> Fields {
         self.footprints[spec].fields[0]
     }
 
     /// Where the verdicts on the rows of a round are kept.
-    pub fn page(&mut self, stepper: &mut Stepper<'_>, round: usize) -> Result<VerdictKey, Stuck> {
+    pub(crate) fn page(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        round: usize,
+    ) -> Result<VerdictKey, Stuck> {
         Ok(VerdictKey {
             pages: self.verdicts.pages(round),
             apart: stepper.told_apart(round)?,
@@ -306,7 +310,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether a function over one state holds in `row`.
-    pub fn holds(
+    pub(crate) fn holds(
         &mut self,
         stepper: &mut Stepper<'_>,
         spec: usize,
@@ -323,7 +327,7 @@ impl<'a> Judge<'a> {
 
     /// Whether a property, an invariant or a lemma holds in `old`, or of the step to `new`. One
     /// that panics does not.
-    pub fn claim_holds(
+    pub(crate) fn claim_holds(
         &mut self,
         stepper: &mut Stepper<'_>,
         spec: usize,
@@ -363,7 +367,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether all functions of `due` hold in `row`.
-    pub fn all_hold(
+    pub(crate) fn all_hold(
         &mut self,
         stepper: &mut Stepper<'_>,
         due: &Together,
@@ -487,7 +491,7 @@ impl<'a> Judge<'a> {
 
     /// Whether every conjunct of `spec` that would have to be evaluated as a whole holds by its
     /// first alternative, by table.
-    pub fn spared(
+    pub(crate) fn spared(
         &mut self,
         stepper: &mut Stepper<'_>,
         spec: usize,
@@ -516,7 +520,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether one conjunct holds in `row`.
-    pub fn part_holds(
+    pub(crate) fn part_holds(
         &mut self,
         stepper: &mut Stepper<'_>,
         spec: usize,
@@ -585,7 +589,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether a conjunct on one process, and perhaps the coordinator, holds for process `p`.
-    pub fn one(
+    pub(crate) fn one(
         &mut self,
         stepper: &mut Stepper<'_>,
         spec: usize,
@@ -608,7 +612,7 @@ impl<'a> Judge<'a> {
 
     /// Whether a conjunct on two processes holds for `p` and `q`, in this order.
     #[expect(clippy::too_many_arguments, reason = "a conjunct, a state and two processes")]
-    pub fn two(
+    pub(crate) fn two(
         &mut self,
         stepper: &mut Stepper<'_>,
         spec: usize,
@@ -628,7 +632,7 @@ impl<'a> Judge<'a> {
 }
 
 /// The value of a function on one row or two, without tables.
-pub fn evaluated(
+pub(crate) fn evaluated(
     stepper: &Stepper<'_>,
     spec: usize,
     (old, new): (&[u32], Option<&[u32]>),

@@ -31,7 +31,7 @@ use heardof_core::typed::Constructor;
 use std::collections::BTreeSet;
 
 /// The rules of a good phase, one for each stage, round by round; and of any phase.
-pub struct Phases {
+pub(crate) struct Phases {
     /// The stage numbers that the specification mentions, in order. Other fields refer to a stage
     /// by its index in this list.
     pub stages: Vec<usize>,
@@ -45,19 +45,19 @@ pub struct Phases {
 
 impl Phases {
     /// The rules of a good phase of a stage, or of a phase between good ones.
-    pub fn rules(&self, stage: Option<usize>) -> &[Numbered] {
+    pub(crate) fn rules(&self, stage: Option<usize>) -> &[Numbered] {
         stage.map_or(self.lasting.as_ref().unwrap_or(&self.any), |stage| &self.good[stage])
     }
 
     /// The rules of a good phase that directly follows so many others.
-    pub fn consecutive(&self, earlier: usize) -> &[Numbered] {
+    pub(crate) fn consecutive(&self, earlier: usize) -> &[Numbered] {
         &self.good[earlier.min(self.good.len() - 1)]
     }
 }
 
 /// What was found about liveness, over all reachable states of one exploration.
 #[derive(Default)]
-pub struct Liveness {
+pub(crate) struct Liveness {
     /// The largest number of good phases in a row after which some run had not terminated, plus
     /// one.
     pub bound: usize,
@@ -73,7 +73,7 @@ pub struct Liveness {
 }
 
 /// A failure of liveness.
-pub struct Failure {
+pub(crate) struct Failure {
     /// What failed.
     pub what: Failed,
     /// The state from which.
@@ -95,7 +95,7 @@ impl Failure {
 
 /// What failed.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Failed {
+pub(crate) enum Failed {
     /// A good phase did not lead to this progress predicate.
     Step(usize),
     /// This progress predicate, once reached, was lost in a phase that need not be good.
@@ -112,13 +112,13 @@ pub enum Failed {
 }
 
 /// The functions with a `wanted` mark.
-pub fn marked(a: &Algorithm, wanted: impl Fn(&SpecKind) -> bool) -> Vec<usize> {
+pub(crate) fn marked(a: &Algorithm, wanted: impl Fn(&SpecKind) -> bool) -> Vec<usize> {
     (0..a.specs.len()).filter(|k| wanted(&a.specs[*k].kind)).collect()
 }
 
 /// The progress predicates that hold at the end of the good phase of stage `number`. A stage
 /// without any is trivially true.
-pub fn at_end(a: &Algorithm, number: usize) -> Vec<usize> {
+pub(crate) fn at_end(a: &Algorithm, number: usize) -> Vec<usize> {
     marked(
         a,
         |kind| matches!(kind, SpecKind::Progress { stage, before } if *stage == number && before.is_empty()),
@@ -134,7 +134,7 @@ fn waypoints(a: &Algorithm, number: usize, k: usize) -> Vec<usize> {
 }
 
 /// Whether stages of progress argue for termination.
-pub fn has_ladder(a: &Algorithm) -> bool {
+pub(crate) fn has_ladder(a: &Algorithm) -> bool {
     a.specs
         .iter()
         .any(|spec| matches!(&spec.kind, SpecKind::Progress { before, .. } if before.is_empty()))
@@ -142,7 +142,7 @@ pub fn has_ladder(a: &Algorithm) -> bool {
 
 /// How far to look.
 #[derive(Clone, Copy, Debug)]
-pub struct Reach {
+pub(crate) struct Reach {
     /// The rounds explored, where the text tells them apart.
     pub rounds: usize,
     /// Phases after these in which those that too many have left may find a good one.
@@ -161,7 +161,7 @@ struct Layer {
 
 impl Liveness {
     /// Looks at all reachable states of `explored`.
-    pub fn of(
+    pub(crate) fn of(
         stepper: &mut Stepper<'_>,
         judge: &mut Judge<'_>,
         phases: &Phases,

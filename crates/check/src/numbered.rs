@@ -11,7 +11,7 @@ use std::rc::Rc;
 
 /// Under which rule results are kept.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Kept {
+pub(crate) enum Kept {
     /// Under any rule that restricts nothing. They serve all rounds of an epoch.
     Unrestricted,
     /// Under the rule with this number, which reads no state.
@@ -19,7 +19,7 @@ pub enum Kept {
 }
 
 /// A rule with its number, under which what it admits is remembered.
-pub struct Numbered {
+pub(crate) struct Numbered {
     /// The rule.
     pub rule: Rule,
     /// Different for every rule used with one stepper.
@@ -38,7 +38,7 @@ pub struct Numbered {
 
 impl Numbered {
     /// A rule with a number of its own.
-    pub fn new(mut rule: Rule, number: u32) -> Self {
+    pub(crate) fn new(mut rule: Rule, number: u32) -> Self {
         let unguarded = rule.unguarded.take().map(|rest| Rc::new(Numbered::new(*rest, !number)));
         let (guards, pairs, wholes) = Default::default();
         let kept = match rule.is_trivial() {
@@ -49,7 +49,7 @@ impl Numbered {
     }
 
     /// The rule for the states that are like `system`, in its round and with its active processes.
-    pub fn bound_to(&self, system: SystemData, number: u32) -> Numbered {
+    pub(crate) fn bound_to(&self, system: SystemData, number: u32) -> Numbered {
         let unguarded = self.unguarded.clone();
         Numbered { unguarded, ..Numbered::new(self.rule.bound_to(system), number) }
     }

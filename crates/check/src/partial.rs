@@ -21,7 +21,7 @@ fn counts_processes(e: &Expr) -> bool {
 
 /// Whether the node itself can panic. Sums and products in `usize` overflow only with a very large
 /// literal.
-pub fn may_panic(e: &Expr) -> bool {
+pub(crate) fn may_panic(e: &Expr) -> bool {
     match &e.node {
         Node::Op(Op::Div | Op::Rem, _, divisor) => !matches!(divisor.node, Node::Nat(1..)),
         Node::Op(Op::Sub, all, some) => {
@@ -38,12 +38,12 @@ pub fn may_panic(e: &Expr) -> bool {
 
 /// Whether the node is a sum or a product of anything but a few small literals, sizes and
 /// parameters.
-pub fn may_overflow(e: &Expr) -> bool {
+pub(crate) fn may_overflow(e: &Expr) -> bool {
     matches!(e.node, Node::Op(Op::Add | Op::Mul, ..)) && !is_small(e)
 }
 
 /// Whether a `usize` may get near the end of its type in a short run. A counter does not.
-pub fn has_large_numbers(typed: &Typed) -> bool {
+pub(crate) fn has_large_numbers(typed: &Typed) -> bool {
     use WordOp::{And, Cast, CheckedSub, CountOnes, Or, ShiftRight, Xor};
 
     let is_large = |e: &Expr| match &e.node {

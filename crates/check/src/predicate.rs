@@ -23,7 +23,7 @@ use std::rc::Rc;
 
 /// Which late messages and restarts a round may have.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
-pub enum Disturbance {
+pub(crate) enum Disturbance {
     /// Whatever the algorithm declares.
     #[default]
     Any,
@@ -39,7 +39,7 @@ pub enum Disturbance {
 
 /// What restricts the adversary in a round.
 #[derive(Clone, Default)]
-pub struct Rule {
+pub(crate) struct Rule {
     /// Conditions on what each process hears.
     one: Vec<Part>,
     /// Conditions on what a certain process hears: the condition, the process.
@@ -74,7 +74,7 @@ pub struct Rule {
 
 /// A part of a predicate, as a function of the processes that it is about.
 #[derive(Clone)]
-pub struct Part {
+pub(crate) struct Part {
     code: Rc<Fragment>,
     /// How many processes it takes.
     arity: usize,
@@ -85,7 +85,7 @@ pub struct Part {
 
 /// A predicate that the checker cannot use.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Unsupported {
+pub(crate) struct Unsupported {
     /// Its name.
     pub predicate: String,
     /// Why not, and what to write instead.
@@ -94,7 +94,7 @@ pub struct Unsupported {
 
 impl Rule {
     /// The rule made of these predicates.
-    pub fn of<'a>(
+    pub(crate) fn of<'a>(
         program: &Program,
         specs: impl Iterator<Item = &'a Spec>,
     ) -> Result<Rule, Unsupported> {
@@ -131,23 +131,23 @@ impl Rule {
     }
 
     /// The rule that always admits what this one admits in `system`.
-    pub fn bound_to(&self, system: SystemData) -> Rule {
+    pub(crate) fn bound_to(&self, system: SystemData) -> Rule {
         let bound = Some(Rc::new(system));
         Rule { reads_state: false, pairs_read_state: false, bound, ..self.clone() }
     }
 
     /// Whether its conditions read a fixed state.
-    pub fn is_bound(&self) -> bool {
+    pub(crate) fn is_bound(&self) -> bool {
         self.bound.is_some()
     }
 
     /// The numbers of its predicates, unless one reads an initial state.
-    pub fn specs_of_current_states(&self) -> Option<&[usize]> {
+    pub(crate) fn specs_of_current_states(&self) -> Option<&[usize]> {
         self.specs.as_deref()
     }
 
     /// How many conditions [`Rule::admits_one`] may evaluate.
-    pub fn conditions_on_one(&self) -> u64 {
+    pub(crate) fn conditions_on_one(&self) -> u64 {
         (self.one.len() + self.two.len() + self.at.len()) as u64
     }
 
@@ -194,12 +194,12 @@ impl Rule {
     }
 
     /// Whether it restricts nothing.
-    pub fn is_trivial(&self) -> bool {
+    pub(crate) fn is_trivial(&self) -> bool {
         self.one.is_empty() && self.at.is_empty() && self.is_local()
     }
 
     /// Whether it only restricts each process by itself.
-    pub fn is_local(&self) -> bool {
+    pub(crate) fn is_local(&self) -> bool {
         self.two.is_empty() && !self.uniform && self.kernel.is_empty() && self.whole.is_empty()
     }
 
@@ -232,7 +232,7 @@ impl Rule {
 
     /// Whether process `p`, hearing what `ho` says it hears, satisfies its conditions: those that
     /// read the state, or the others.
-    pub fn admits_one(
+    pub(crate) fn admits_one(
         &self,
         text: &Interpreted,
         view: View<'_>,
@@ -262,7 +262,7 @@ impl Rule {
 
     /// Whether two processes, hearing what `ho` says they hear, satisfy the conditions on pairs,
     /// both ways round.
-    pub fn admits_two(
+    pub(crate) fn admits_two(
         &self,
         text: &Interpreted,
         view: View<'_>,
@@ -281,13 +281,13 @@ impl Rule {
     }
 
     /// Whether some condition is on what a certain process hears.
-    pub fn names_one(&self) -> bool {
+    pub(crate) fn names_one(&self) -> bool {
         !self.at.is_empty()
     }
 
     /// Whether the conditions on processes that do not take part are satisfied. If no process takes
     /// part, the whole predicates are evaluated as written.
-    pub fn admits_absent(&self, text: &Interpreted, view: View<'_>) -> Result<bool, Stuck> {
+    pub(crate) fn admits_absent(&self, text: &Interpreted, view: View<'_>) -> Result<bool, Stuck> {
         let view = self.seen(view);
         if view.heard.active.is_empty() {
             for part in &self.written {
@@ -311,7 +311,7 @@ impl Rule {
 
     /// Whether a complete assignment satisfies the conditions on its kernel and those of another
     /// shape.
-    pub fn admits_whole(&self, text: &Interpreted, view: View<'_>) -> Result<bool, Stuck> {
+    pub(crate) fn admits_whole(&self, text: &Interpreted, view: View<'_>) -> Result<bool, Stuck> {
         let view = self.seen(view);
         for part in self.kernel.iter().chain(&self.whole) {
             if !part.holds(text, view, &[])? {
@@ -324,7 +324,7 @@ impl Rule {
 
 /// What a predicate is evaluated on.
 #[derive(Clone, Copy)]
-pub struct View<'a> {
+pub(crate) struct View<'a> {
     /// The state before the round; needed where a predicate reads it.
     pub system: Option<&'a SystemData>,
     /// The heard-of sets.
@@ -362,7 +362,7 @@ impl Part {
 
 /// The predicates of round `k` of the phase: every `#[safety]`, and for a good phase of `stage` the
 /// `#[liveness]` ones that speak of it.
-pub fn of_round<'a>(
+pub(crate) fn of_round<'a>(
     specs: &'a [Spec],
     round: &'a str,
     good_for: Option<usize>,
@@ -373,7 +373,7 @@ pub fn of_round<'a>(
 }
 
 /// A set of process ids as a bit mask.
-pub fn set_of(mask: u64) -> Set<Pid> {
+pub(crate) fn set_of(mask: u64) -> Set<Pid> {
     members(mask).map(Pid::new).collect()
 }
 

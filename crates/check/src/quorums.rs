@@ -32,7 +32,7 @@ impl Threshold {
 
 /// The smallest n > 1, up to [`MAX_N`], at which all thresholds of the text are tight; `None`
 /// without thresholds.
-pub fn tightest(machine: &dyn Machine) -> Option<usize> {
+pub(crate) fn tightest(machine: &dyn Machine) -> Option<usize> {
     let all = thresholds(&*machine.typed_program().ok()?);
     (2..=MAX_N)
         .find(|n| !all.is_empty() && all.iter().all(|threshold| threshold.is_tight(*n as u64)))

@@ -25,6 +25,7 @@ use crate::fault::drawn_from;
 use crate::joint::Numbered;
 use crate::limits::{Cause, Incomplete, Interrupt, Limit, MAX_SUCCESSORS, Signals};
 use crate::live::Phases;
+use crate::note::Note;
 use crate::options::{CheckError, Options, Values};
 use crate::predicate::{Rule, Unsupported, of_round};
 use crate::quorums::tightest;
@@ -83,7 +84,7 @@ pub struct Report {
     /// The smallest violation of each property.
     pub violations: Vec<Violation>,
     /// How processes were told apart, what was assumed, what was not looked at.
-    pub notes: Vec<String>,
+    pub notes: Vec<Note>,
 }
 
 impl Report {
@@ -244,7 +245,7 @@ pub fn check(
     progress: &(dyn Fn(Progress) + Sync),
 ) -> Result<Report, CheckError> {
     let mut assessment = assess(machine, options, Monitor::default().on_progress(progress))?;
-    assessment.report.notes.extend(assessment.undecided());
+    assessment.report.notes.extend(assessment.undecided().into_iter().map(Note::Scope));
     assessment.into_report()
 }
 
@@ -332,9 +333,11 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     let (scope, cuts) = covered::covered(batch, &rows, &is_finished, forged.is_some(), probes);
     let is_empty = || search::probes::excludes_all_runs(batch, &rows);
     let (mut report, mut coverage) = assemble(batch, &rows, violations, forged, &is_empty);
-    report.notes.extend(notes);
+    report.notes.extend(notes.into_iter().map(Note::Scope));
     let sizes = left_out.chunk_by(|one, next| one.n == next.n);
-    report.notes.extend(sizes.map(|rows| search::advice::left_out_note(batch, rows)));
+    report
+        .notes
+        .extend(sizes.map(|rows| search::advice::left_out_note(batch, rows)).map(Note::Scope));
     coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
     coverage.doubt_all(a, |_| ended_early, Reason::OtherViolation);
     let skipped = |kind: &SpecKind| match kind {
@@ -358,7 +361,7 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     };
     let violated = |name: &str| report.violations.iter().any(|violation| violation.blames(name));
     let mut requirements = coverage.requirements(a, violated, skipped);
-    report.notes.extend(batch.add_witnesses(&rows, &mut requirements));
+    report.notes.extend(batch.add_witnesses(&rows, &mut requirements).into_iter().map(Note::Scope));
     stall::attach(&rows, &mut requirements);
 
     let mut assessment =

@@ -34,14 +34,14 @@ mod single;
 mod situation;
 mod tailored;
 
-pub use clients::{Clients, has_failed};
-pub use draw::{Draw, Draws};
-pub use observer::{Observer, Rows, Systems};
-pub use outcomes::{Choice, STUCK, distinct, going_on};
-pub use seats::{Next, Outcomes, Seats, Summary};
-pub use shapes::{Combinations, Shapes};
-pub use single::{Failure, Single};
-pub use situation::{Inboxes, Obstacle, Situation, Viewed};
+pub(crate) use clients::{Clients, has_failed};
+pub(crate) use draw::{Draw, Draws};
+pub(crate) use observer::{Observer, Rows, Systems};
+pub(crate) use outcomes::{Choice, STUCK, distinct, going_on};
+pub(crate) use seats::{Next, Outcomes, Seats, Summary};
+pub(crate) use shapes::{Combinations, Shapes};
+pub(crate) use single::{Failure, Single};
+pub(crate) use situation::{Inboxes, Obstacle, Situation, Viewed};
 
 pub(crate) use crate::fault::subsets;
 
@@ -63,7 +63,7 @@ use std::rc::Rc;
 
 /// What is fixed during an exploration.
 #[derive(Clone, Copy)]
-pub struct Setting<'m> {
+pub(crate) struct Setting<'m> {
     /// The algorithm: compiled or interpreted.
     pub machine: &'m dyn Machine,
     /// Its text, for parts of formulas.
@@ -88,7 +88,7 @@ pub struct Setting<'m> {
 
 /// A stuck step: where and why.
 #[derive(Clone, Debug)]
-pub struct StuckAt {
+pub(crate) struct StuckAt {
     /// The process.
     pub process: Pid,
     /// Why.
@@ -96,7 +96,7 @@ pub struct StuckAt {
 }
 
 /// The steps of one setting, with everything remembered that comes up again.
-pub struct Stepper<'m> {
+pub(crate) struct Stepper<'m> {
     /// The setting.
     pub set: Setting<'m>,
     /// The rounds of a phase.
@@ -139,7 +139,7 @@ const NOBODY: u32 = u32::MAX;
 
 impl<'m> Stepper<'m> {
     /// Nothing remembered yet.
-    pub fn new(set: Setting<'m>) -> Self {
+    pub(crate) fn new(set: Setting<'m>) -> Self {
         let rounds = set.machine.algorithm().rounds.len();
         let clients = Clients::new(&set);
         let dependence = |k: usize| {
@@ -181,29 +181,29 @@ impl<'m> Stepper<'m> {
     }
 
     /// The words of a row.
-    pub fn width(&self) -> usize {
+    pub(crate) fn width(&self) -> usize {
         self.set.n + 2 + usize::from(self.clients.is_some())
     }
 
     /// The number of a process with this first and current state.
-    pub fn proc(&mut self, first: u32, now: u32) -> u32 {
+    pub(crate) fn proc(&mut self, first: u32, now: u32) -> u32 {
         self.procs.number((if self.set.facts.split { NOBODY } else { first }, now))
     }
 
     /// The processes that follow the text, as a mask.
     #[inline]
-    pub fn following(&self) -> u64 {
+    pub(crate) fn following(&self) -> u64 {
         ((1 << self.set.n) - 1) & !self.set.fault.byzantine
     }
 
     /// The fields that the round before round `k` of the phase may change.
-    pub fn written_before(&self, k: usize) -> Fields {
+    pub(crate) fn written_before(&self, k: usize) -> Fields {
         self.dependences[(k + self.rounds - 1) % self.rounds].written
     }
 
     /// The fields in which two process numbers differ; all, if their first states do.
     #[inline]
-    pub fn difference(&self, a: u32, b: u32) -> Fields {
+    pub(crate) fn difference(&self, a: u32, b: u32) -> Fields {
         let (a, b) = (self.procs.value(a), self.procs.value(b));
         if a.0 == b.0 { self.locals.difference(a.1, b.1) } else { Fields::ALL }
     }
@@ -211,13 +211,13 @@ impl<'m> Stepper<'m> {
     /// A number that two process numbers share if and only if they agree on `fields`. All fields
     /// include the first state.
     #[inline]
-    pub fn projected(&mut self, fields: Fields, proc: u32) -> u32 {
+    pub(crate) fn projected(&mut self, fields: Fields, proc: u32) -> u32 {
         if fields == Fields::ALL { proc } else { self.locals.class(fields, self.now(proc)) }
     }
 
     /// The current local state of a process number.
     #[inline]
-    pub fn now(&self, proc: u32) -> u32 {
+    pub(crate) fn now(&self, proc: u32) -> u32 {
         self.procs.value(proc).1
     }
 
@@ -227,12 +227,12 @@ impl<'m> Stepper<'m> {
 
     /// The round of a row as the text sees it: rounds that it does not tell apart have one number
     /// for each round of the phase.
-    pub fn round(&self, row: &[u32]) -> usize {
+    pub(crate) fn round(&self, row: &[u32]) -> usize {
         row[self.set.n] as usize
     }
 
     /// The kernel of a row; all processes if the kernel is not used.
-    pub fn kernel(&self, row: &[u32]) -> u64 {
+    pub(crate) fn kernel(&self, row: &[u32]) -> u64 {
         if self.set.facts.uses_kernel {
             u64::from(row[self.set.n + 1])
         } else {
@@ -241,7 +241,7 @@ impl<'m> Stepper<'m> {
     }
 
     /// The round after `round`.
-    pub fn next_round(&self, round: usize) -> usize {
+    pub(crate) fn next_round(&self, round: usize) -> usize {
         if self.set.facts.uses_round {
             round + 1
         } else {
@@ -251,7 +251,7 @@ impl<'m> Stepper<'m> {
 
     /// The processes that may not be renamed from `round` on.
     #[inline]
-    pub fn told_apart(&mut self, round: usize) -> Result<u64, Stuck> {
+    pub(crate) fn told_apart(&mut self, round: usize) -> Result<u64, Stuck> {
         match self.symmetry.apart.get(round) {
             Some(Some(mask)) => Ok(*mask),
             _ => self.tell_apart(round),
@@ -277,12 +277,12 @@ impl<'m> Stepper<'m> {
 
     /// The processes that stay in place when a row is sorted: those that must not be renamed, and
     /// Byzantine ones.
-    pub fn placed(&mut self, round: usize) -> Result<u64, Stuck> {
+    pub(crate) fn placed(&mut self, round: usize) -> Result<u64, Stuck> {
         Ok(self.told_apart(round)? | self.set.fault.byzantine)
     }
 
     /// Sorts the interchangeable processes of a row, and renames the ids in their states.
-    pub fn canonical(&mut self, row: &mut [u32]) -> Result<(), Stuck> {
+    pub(crate) fn canonical(&mut self, row: &mut [u32]) -> Result<(), Stuck> {
         let apart = self.placed(self.round(row))?;
         sort_free(row, self.set.n, apart, self.set.facts.uses_kernel);
         self.rename(row);
@@ -290,7 +290,7 @@ impl<'m> Stepper<'m> {
     }
 
     /// The coordinator of the phase of `round`.
-    pub fn coordinator(&mut self, round: usize) -> Result<Pid, Stuck> {
+    pub(crate) fn coordinator(&mut self, round: usize) -> Result<Pid, Stuck> {
         if let Some(Some(c)) = self.symmetry.coordinators.get(round) {
             return Ok(*c);
         }
@@ -343,7 +343,7 @@ impl<'m> Stepper<'m> {
     }
 
     /// The first local state of `p` with this input.
-    pub fn init(&mut self, p: Pid, input: &Datum) -> Result<u32, Stuck> {
+    pub(crate) fn init(&mut self, p: Pid, input: &Datum) -> Result<u32, Stuck> {
         let mut first = None;
         for request in 0..=self.set.requests.len() {
             let moment = self.moment(p, 0, Draw { coin: false, request })?;
@@ -391,7 +391,7 @@ impl<'m> Stepper<'m> {
     }
 
     /// The untyped system of a row.
-    pub fn system(&self, row: &[u32], firsts: &[u32]) -> SystemData {
+    pub(crate) fn system(&self, row: &[u32], firsts: &[u32]) -> SystemData {
         let n = self.set.n;
         let first = |k: usize| if self.set.facts.split { firsts[k] } else { self.first(row[k]) };
         SystemData {
@@ -405,7 +405,7 @@ impl<'m> Stepper<'m> {
     }
 
     /// The row of the processes after a step: number `k` of a row with a new local state.
-    pub fn moved(&mut self, proc: u32, local: u32) -> u32 {
+    pub(crate) fn moved(&mut self, proc: u32, local: u32) -> u32 {
         if local == STUCK {
             return STUCK;
         }
@@ -416,7 +416,7 @@ impl<'m> Stepper<'m> {
 
 /// Sorts the words of the processes outside `apart`, with their kernel bits if these matter.
 #[inline]
-pub fn sort_free(row: &mut [u32], n: usize, apart: u64, with_kernel: bool) {
+pub(crate) fn sort_free(row: &mut [u32], n: usize, apart: u64, with_kernel: bool) {
     if (!apart & ((1 << n) - 1)).count_ones() < 2 {
         return;
     }

@@ -50,7 +50,7 @@ impl From<&str> for Asymmetry {
 
 /// How an exhaustive check stores its states.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Engine {
+pub(crate) enum Engine {
     /// One row for each state.
     Rows,
     /// Decision diagrams, wherever they apply.
@@ -421,7 +421,7 @@ impl Facts {
 }
 
 /// Calls `f` on every process id in a value, except on those in an assignment of roles.
-pub fn named(d: &Datum, f: &mut dyn FnMut(Pid)) {
+pub(crate) fn named(d: &Datum, f: &mut dyn FnMut(Pid)) {
     match d {
         _ if d.as_roles().is_some() => {}
         Datum::Pid(p) => f(*p),

@@ -16,7 +16,7 @@ use std::rc::Rc;
 
 /// A process that cannot leave a round.
 #[derive(Clone, Copy, Debug)]
-pub struct Waiting {
+pub(crate) struct Waiting {
     /// The process.
     pub process: Pid,
     /// The largest heard-of set that its own conditions admit and on which it blocks, as a mask.
@@ -25,7 +25,7 @@ pub struct Waiting {
 
 impl Stepper<'_> {
     /// Whether nobody has halted in `row`, and a process blocks on some mailbox that cannot grow.
-    pub fn is_deadlocked(&mut self, row: &[u32]) -> Result<bool, Trouble> {
+    pub(crate) fn is_deadlocked(&mut self, row: &[u32]) -> Result<bool, Trouble> {
         let program =
             self.set.text.program().map_err(|why| StuckAt { process: Pid::new(0), why })?;
         let ready = &program.typed().rounds[self.round(row) % self.rounds].ready;
@@ -57,7 +57,7 @@ impl Stepper<'_> {
     }
 
     /// A process that blocks, if `ready` keeps the round that `rule` admits from `row` from ending.
-    pub fn waiting(
+    pub(crate) fn waiting(
         &mut self,
         row: &[u32],
         firsts: &[u32],

@@ -1,5 +1,7 @@
 //! The integration tests of the checker.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod assumptions;
 mod brute_force;
 mod collections;

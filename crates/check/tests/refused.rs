@@ -103,13 +103,13 @@ fn sizes_that_nobody_asked_for_and_that_take_long_are_left_out_and_named() {
     let machine = Interpreted::new(described::<OneThirdRule<u64>>());
     let sizes = |options: Options| {
         let report = check(&machine, &options, &|_| {}).expect("it is checked");
-        let left_out: Vec<String> =
+        let left_out: Vec<_> =
             report.notes.into_iter().filter(|note| note.starts_with("left out")).collect();
         (report.figures.iter().map(|f| f.n).collect::<Vec<_>>(), left_out)
     };
     let (looked, left_out) = sizes(Options { limit_unasked: 30, ..Options::default() });
     assert_eq!(looked, [1, 2]);
-    assert_eq!(left_out[0], "left out, because it takes long: n = 3; check it with `-n 3`");
+    assert_eq!(&*left_out[0], "left out, because it takes long: n = 3; check it with `-n 3`");
     assert_eq!(left_out.len(), 3);
     // A requested size is always checked, and so is the smallest.
     assert_eq!(

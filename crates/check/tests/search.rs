@@ -239,7 +239,7 @@ fn a_note_on_missing_runs_names_its_parameters() {
     let checked = checked.expect("it is covered");
 
     let notes = checked.report.notes.iter().filter(|note| note.contains("no run was checked"));
-    let notes: Vec<&String> = notes.collect();
+    let notes = Vec::from_iter(notes);
     assert!(checked.scope.len() == 1 && notes.len() == 1, "{checked:?}");
     assert!(notes[0].starts_with("n = 2 and 2 of 8 values of the parameters"), "{notes:?}");
 }

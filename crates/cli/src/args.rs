@@ -7,23 +7,23 @@ mod explore;
 mod help;
 mod judge;
 mod manual;
-pub mod parse;
+pub(crate) mod parse;
 mod roles;
 mod runs;
 mod rustc;
 mod simulate;
 
 pub(crate) use aids::shows_progress;
-pub use aids::{Aids, Report};
-pub use conform::Conform;
-pub use engine::Engine;
-pub use explore::{Explore, Exports};
-pub use judge::Judge;
-pub use manual::Manual;
-pub use roles::{GivenRoles, Roles};
-pub use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};
-pub use rustc::Rustc;
-pub use simulate::Simulate;
+pub(crate) use aids::{Aids, Report};
+pub(crate) use conform::Conform;
+pub(crate) use engine::Engine;
+pub(crate) use explore::{Explore, Exports};
+pub(crate) use judge::Judge;
+pub(crate) use manual::Manual;
+pub(crate) use roles::{GivenRoles, Roles};
+pub(crate) use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};
+pub(crate) use rustc::Rustc;
+pub(crate) use simulate::Simulate;
 
 use clap::{Args as Arguments, Parser, Subcommand};
 use help::{Brief, Epilogue};
@@ -56,7 +56,7 @@ pub fn set_version(version: &'static str) {
                        0@0ms\n\nExit codes: 0 holds; 1 a violation, counterexample or mismatch \
                        was found (and shown); 2 usage or environment; 3 undecided"
 )]
-pub struct Args {
+pub(crate) struct Args {
     /// What to do.
     #[command(subcommand)]
     pub command: Command,
@@ -64,7 +64,7 @@ pub struct Args {
 
 /// The commands.
 #[derive(Subcommand, Debug)]
-pub enum Command {
+pub(crate) enum Command {
     /// Creates a crate with an algorithm, a service and a test
     ///
     /// The service is built around the algorithm, and the test checks and proves it.
@@ -134,7 +134,7 @@ pub enum Command {
 #[command(
     epilogue = "Example: heardof new guestbook\n\nExit codes: 0 created; 2 usage or environment"
 )]
-pub struct New {
+pub(crate) struct New {
     /// The directory to create; its last component names the crate
     #[arg(brief = "The directory to create; it names the crate")]
     pub name: PathBuf,
@@ -154,7 +154,7 @@ pub struct New {
 #[derive(Arguments, Debug)]
 #[command(epilogue = "Examples:\n  heardof list --wrong\n  heardof list --html gallery.html\n  \
                       heardof list paxos.rs\n\nExit codes: 0 listed; 2 usage or environment")]
-pub struct List {
+pub(crate) struct List {
     /// The algorithms to list: names or files [default: all]
     #[arg(value_name = "ALGORITHM|FILE", brief = "Names or files [default: all]")]
     pub algorithms: Vec<String>,
@@ -176,7 +176,7 @@ pub struct List {
 #[command(epilogue = "Examples:\n  heardof explain last_voting\n  heardof explain last_voting \
                       --html runs.html\n  heardof explain paxos.rs\n\nExit codes: 0 printed; 2 \
                       usage or environment")]
-pub struct Explain {
+pub(crate) struct Explain {
     /// The algorithms: names, which `heardof list` shows, or files
     #[arg(required = true, value_name = "ALGORITHM|FILE")]
     #[arg(brief = "Names from `heardof list`, or files")]
@@ -210,7 +210,7 @@ pub struct Explain {
                       holds within these bounds; 1 violated, and the violation is shown; 2 \
                       usage or environment; 3 a requirement is unknown or not covered, or a \
                       limit was reached")]
-pub struct Check {
+pub(crate) struct Check {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of
     /// several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
@@ -319,7 +319,7 @@ pub struct Check {
                       explained) or vacuous; 2 usage or environment; 3 a requirement is \
                       unknown or not covered, there is nothing to prove, or the cross-check \
                       with rustc fails")]
-pub struct Prove {
+pub(crate) struct Prove {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of
     /// several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
@@ -407,7 +407,7 @@ pub struct Prove {
 
 /// The files of `prove` that `certify` and services read.
 #[derive(Arguments, Debug)]
-pub struct Evidence {
+pub(crate) struct Evidence {
     /// Writes the certificate of every proof into this folder
     #[arg(long, value_name = "FOLDER")]
     #[arg(brief = "Writes the certificate of every proof")]
@@ -427,7 +427,7 @@ pub struct Evidence {
 
 /// The options of `prove` for inference.
 #[derive(Arguments, Debug)]
-pub struct Inference {
+pub(crate) struct Inference {
     /// Infers the invariants that the written ones lack, and proves the specification with both.
     /// Without written ones this is the default
     #[arg(long, conflicts_with_all = ["only", "list", "show"])]
@@ -446,7 +446,7 @@ pub struct Inference {
 
 impl Prove {
     /// Whether an option needs the full proofs.
-    pub fn asks_for_proofs(&self) -> bool {
+    pub(crate) fn asks_for_proofs(&self) -> bool {
         self.evidence.certificates.is_some()
             || self.explain
             || self.html.is_some()
@@ -461,7 +461,7 @@ impl Prove {
                       assertions, one check-sat. `sat` comes with a model that was checked; \
                       `unsat` means that no model exists for any number of processes.\n\nExit \
                       codes: 0 answered; 2 usage or environment; 3 unknown")]
-pub struct Solve {
+pub(crate) struct Solve {
     /// The files
     #[arg(required = true, value_name = "FILE", brief = "SMT-LIB 2.6 files")]
     pub files: Vec<PathBuf>,
@@ -483,7 +483,7 @@ pub struct Solve {
                       codes: 0 all accepted; 1 a certificate is rejected, and the reason is \
                       shown; 2 usage or environment; 3 see --complete")]
 #[command(mut_arg("rustc", |flag| flag.requires("complete")))]
-pub struct Certify {
+pub(crate) struct Certify {
     /// Exits with 3 unless the certificates prove every requirement, and with 1 if a proof is
     /// vacuous
     #[arg(long, brief = "Exits with 3 unless every requirement is proved")]
@@ -510,7 +510,7 @@ pub struct Certify {
 
 /// Numbers of processes, and how they were written.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Sizes {
+pub(crate) struct Sizes {
     /// As they were written.
     pub text: String,
     /// What is between commas.
@@ -519,7 +519,7 @@ pub struct Sizes {
 
 /// Where to draw what was found.
 #[derive(Arguments, Clone, Debug, Default)]
-pub struct Pictures {
+pub(crate) struct Pictures {
     /// Draws the result on one HTML page; a run is shown with its heard-of sets, its states, and
     /// the command that reproduces it
     #[arg(long, value_name = "FILE", brief = "Draws the result on a page")]
@@ -531,14 +531,14 @@ pub struct Pictures {
 
 impl Pictures {
     /// Whether anything is to be drawn.
-    pub fn any(&self) -> bool {
+    pub(crate) fn any(&self) -> bool {
         self.html.is_some() || self.svg.is_some()
     }
 }
 
 /// Which solvers to use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
-pub enum SolverChoice {
+pub(crate) enum SolverChoice {
     /// z3
     Z3,
     /// cvc5
@@ -555,7 +555,7 @@ pub enum SolverChoice {
                       reason; 1 a survivor has no reason, or a reason has no survivor; 2 usage \
                       or environment, or a mutant is both killed and proved: the checker or \
                       the prover is wrong; 3 a mutant is undecided")]
-pub struct Mutants {
+pub(crate) struct Mutants {
     /// The algorithms: names, which `heardof list` shows, files, `FILE:NAME` for one of several in
     /// a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
@@ -613,7 +613,7 @@ pub struct Mutants {
 
 /// The tool that judges a mutant.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
-pub enum Judges {
+pub(crate) enum Judges {
     /// The check, for small n
     Check,
     /// The prover, for all n
@@ -626,7 +626,7 @@ pub enum Judges {
 #[derive(Arguments, Debug)]
 #[command(epilogue = "Example: heardof demo\n\nExit codes: the worst of its commands: 0 \
                       success; 1 violated; 2 usage or environment")]
-pub struct Demo {
+pub(crate) struct Demo {
     /// Prints the whole report of every command, instead of only that of a failure
     #[arg(long, brief = "Prints the whole report of every command")]
     pub full: bool,
@@ -637,7 +637,7 @@ pub struct Demo {
 #[command(epilogue = "Example: heardof completions bash\n\nTo load the script in bash, add \
                       `source <(heardof completions bash)` to ~/.bashrc.\n\nExit codes: 0 \
                       printed; 2 usage")]
-pub struct Completions {
+pub(crate) struct Completions {
     /// The shell
     #[arg(value_enum, brief = "The shell")]
     pub shell: clap_complete::Shell,
@@ -645,7 +645,7 @@ pub struct Completions {
 
 /// How many input values.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Values {
+pub(crate) enum Values {
     /// So many.
     Fixed(usize),
     /// As many as processes.

@@ -120,7 +120,7 @@ struct Row {
 }
 
 /// Runs the command.
-pub fn bench(registry: &Registry, args: &args::Bench) -> Result<Verdict, Failure> {
+pub(crate) fn bench(registry: &Registry, args: &args::Bench) -> Result<Verdict, Failure> {
     if is_standard_input(&args.algorithm) {
         return Err(Failure::usage(
             "-: expected a file, because each process reads it; standard input can be read only \

@@ -8,7 +8,7 @@
 
 mod split;
 
-pub use split::SplitRecorder;
+pub(crate) use split::SplitRecorder;
 
 use crate::registry::Entry;
 use heardof_check::scope::describe;
@@ -23,7 +23,7 @@ use heardof_core::program::branches::{Branch, Branches, Way};
 use serde_json::{Value, json};
 
 /// Runs an algorithm and records its branches.
-pub struct Recorder<'a> {
+pub(crate) struct Recorder<'a> {
     entry: &'a Entry,
     /// Whether the results come from the compiled functions. The program then repeats the calls
     /// that may take a new branch.
@@ -34,7 +34,7 @@ pub struct Recorder<'a> {
 
 impl<'a> Recorder<'a> {
     /// With `interpret`, compiled functions are not used.
-    pub fn new(entry: &'a Entry, interpret: bool) -> Result<Self, crate::Failure> {
+    pub(crate) fn new(entry: &'a Entry, interpret: bool) -> Result<Self, crate::Failure> {
         let recording = entry.machine.typed_program().map(Program::recording_typed);
         let (program, branches) =
             recording.map_err(|error| crate::Failure::usage(format!("{}: {error}", entry.name)))?;
@@ -42,12 +42,12 @@ impl<'a> Recorder<'a> {
     }
 
     /// The machine to check.
-    pub fn machine(&self) -> &dyn Machine {
+    pub(crate) fn machine(&self) -> &dyn Machine {
         if self.is_compiled { self } else { &self.program }
     }
 
     /// The lines of the report; none if every branch was taken.
-    pub fn text(&self, assessment: &Assessment<Report>) -> String {
+    pub(crate) fn text(&self, assessment: &Assessment<Report>) -> String {
         let Some(bounds) = bounds(assessment) else { return String::new() };
         let mut out = String::new();
         for line in self.lines() {
@@ -64,7 +64,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// A description of each branch that no call has taken.
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         let line = |branch: &Branch| {
             let place = match self.file(branch) {
                 Some(file) => format!("{file}:{}:{}", branch.at.line, branch.at.column),
@@ -77,7 +77,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// The field `branches` of `--json`.
-    pub fn json(&self, assessment: &Assessment<Report>) -> Value {
+    pub(crate) fn json(&self, assessment: &Assessment<Report>) -> Value {
         let Some(bounds) = bounds(assessment) else { return Value::Null };
         let one = |branch: &Branch| {
             json!({
@@ -180,7 +180,7 @@ mod tests {
         use heardof::prelude::*;
 
         #[derive(State)]
-        pub struct Forgetful {
+        pub(crate) struct Forgetful {
             pub remembers: bool,
         }
 
@@ -196,7 +196,7 @@ mod tests {
             }
         }
 
-        pub struct Idle;
+        pub(crate) struct Idle;
 
         #[round]
         impl Round<Forgetful> for Idle {

@@ -12,7 +12,7 @@ const SHORT_COLUMNS: usize = 100;
 
 /// How much a command reports.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Detail {
+pub(crate) enum Detail {
     #[default]
     Full,
     /// The default of `check` and `prove`: the verdicts, what they cover, and one next step.
@@ -23,18 +23,18 @@ pub enum Detail {
 
 impl Detail {
     /// The detail of the report on a result with this verdict.
-    pub fn for_verdict(self, verdict: Verdict) -> Detail {
+    pub(crate) fn for_verdict(self, verdict: Verdict) -> Detail {
         if self == Detail::Brief && verdict != Verdict::Holds { Detail::Full } else { self }
     }
 }
 
 /// Prints `text`, and continues each line that is too long on an indented one.
-pub fn print(text: &str) {
+pub(crate) fn print(text: &str) {
     text.lines().for_each(|line| println!("{}", wrapped(line, MAX_COLUMNS)));
 }
 
 /// `text` in the width of a short report. A table that is too wide becomes a list.
-pub fn fitted(text: &str) -> String {
+pub(crate) fn fitted(text: &str) -> String {
     let mut lines = Vec::from_iter(text.lines().map(String::from));
     let is_wide_rule =
         |line: &String| line.trim_start().starts_with('─') && line.chars().count() > SHORT_COLUMNS;
@@ -51,7 +51,7 @@ pub fn fitted(text: &str) -> String {
 }
 
 /// At most `max_lines` of `text`: its beginning and its end.
-pub fn clipped(text: &str, max_lines: usize) -> String {
+pub(crate) fn clipped(text: &str, max_lines: usize) -> String {
     let mut lines = Vec::from_iter(text.lines().map(String::from));
     if lines.len() > max_lines {
         let omitted = lines.len() + 1 - max_lines;

@@ -35,7 +35,7 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Failure> {
+pub(crate) fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Failure> {
     let start = now();
     let program = match solver::locate(&Choice::Z3).map_err(|e| Failure::usage(e.to_string()))? {
         Choice::At(path) => path,

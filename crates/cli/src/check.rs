@@ -4,7 +4,7 @@ pub(crate) mod bounds;
 pub(crate) mod for_proof;
 mod late;
 mod requirements;
-pub mod search;
+pub(crate) mod search;
 mod short;
 pub(crate) mod watchdog;
 
@@ -19,8 +19,8 @@ use heardof_check::limits::Cause;
 use heardof_check::options::parameter_values;
 use heardof_check::run::search::{Origin, add_complete_part};
 use heardof_check::{
-    Assessment, CheckError, Limit, Monitor, Options, Progress, Report, Searched, Values, Violation,
-    assess, assess_induction,
+    Assessment, CheckError, Limit, Monitor, Note, Options, Progress, Report, Searched, Values,
+    Violation, assess, assess_induction,
 };
 use heardof_core::machine::Machine;
 use heardof_core::{Bounds, Datum};
@@ -57,7 +57,7 @@ fn refused(entry: &Entry, args: &args::Check, error: CheckError) -> Failure {
 }
 
 /// No parameters, or not those given, satisfy the constraint with n processes.
-pub fn no_parameters(entry: &Entry, n: usize, given: &[String]) -> Failure {
+pub(crate) fn no_parameters(entry: &Entry, n: usize, given: &[String]) -> Failure {
     let fixed = parameters(&*entry.machine, given).unwrap_or_default();
     let given: Vec<String> = given.iter().map(|p| format!(" --param {p}")).collect();
     let a = entry.machine.algorithm();
@@ -84,7 +84,7 @@ pub fn no_parameters(entry: &Entry, n: usize, given: &[String]) -> Failure {
 }
 
 /// `k=v` read as a value of the parameter's sort.
-pub fn parameters(
+pub(crate) fn parameters(
     machine: &dyn Machine,
     given: &[String],
 ) -> Result<Vec<(String, Datum)>, Failure> {
@@ -92,7 +92,7 @@ pub fn parameters(
 }
 
 /// So many threads as cores, unless told otherwise.
-pub fn threads(given: Option<usize>) -> usize {
+pub(crate) fn threads(given: Option<usize>) -> usize {
     given
         .unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from))
         .min(MAX_THREADS)
@@ -224,7 +224,7 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
     words.join(" ")
 }
 
-pub fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, Failure> {
+pub(crate) fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, Failure> {
     let start = now();
     let entries: Vec<&Entry> =
         if args.all { registry.right().collect() } else { registry.named(&args.algorithms)? };
@@ -350,7 +350,7 @@ fn check_one(
     bar.finish_and_clear();
     let (mut assessment, shown, searched): (_, _, Option<Searched>) =
         result.map_err(|e| refused(entry, args, e))?;
-    assessment.report.notes.extend(notes);
+    assessment.report.notes.extend(notes.into_iter().map(Note::Scope));
     let violations = &mut assessment.report.violations;
     let is_shown = Vec::from_iter(violations.iter().map(|v| shown.contains(v)));
     violations.iter_mut().for_each(|v| *v = shrunk(v));
@@ -421,7 +421,7 @@ fn report_json(
         .collect();
     json!({
         "algorithm": entry.name, "digest": entry.digest(), "verdict": verdict.word(), "seconds": seconds, "cpu_seconds": cpu, "figures": figures,
-        "violations": violations, "notes": report.notes,
+        "violations": violations, "notes": Vec::from_iter(report.notes.iter().map(Note::to_string)),
     })
 }
 
@@ -552,7 +552,7 @@ fn check_induction(
 }
 
 /// User and system time of this process so far, where the system tells.
-pub fn cpu_seconds() -> Option<f64> {
+pub(crate) fn cpu_seconds() -> Option<f64> {
     // Linux: fields 14 and 15 of /proc/self/stat, in ticks of 1/100 s.
     let stat = std::fs::read_to_string("/proc/self/stat").ok()?;
     let after = stat.rsplit_once(')')?.1;

@@ -2,7 +2,7 @@
 //! replayed.
 
 mod clients;
-pub mod faulty;
+pub(crate) mod faulty;
 mod incarnations;
 mod inputs;
 mod process;
@@ -166,7 +166,7 @@ fn admitted<'a>(registry: &'a Registry, args: &args::Cluster) -> Result<&'a Entr
     Ok(entry)
 }
 
-pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Failure> {
+pub(crate) fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Failure> {
     let (start, entry) = (now(), admitted(registry, args)?);
     let (long_lived, parameters) = (LongRun::of(entry, args)?, &instance(entry, args)?);
     let object = &object(entry, parameters)?;
@@ -259,7 +259,7 @@ fn instance(entry: &Entry, args: &args::Cluster) -> Result<Datum, Failure> {
 }
 
 /// Parameters as a cluster file has them: name and value.
-pub fn written(parameters: &Datum) -> Vec<(String, String)> {
+pub(crate) fn written(parameters: &Datum) -> Vec<(String, String)> {
     match parameters {
         Datum::Struct(_, names, values) => names
             .iter()

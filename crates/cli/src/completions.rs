@@ -7,7 +7,7 @@ use crate::show::program;
 use crate::{Verdict, args};
 use clap::CommandFactory;
 
-pub fn completions(args: &args::Completions) -> Verdict {
+pub(crate) fn completions(args: &args::Completions) -> Verdict {
     let mut script = vec![];
     clap_complete::generate(args.shell, &mut args::Args::command(), program(), &mut script);
     print!("{}", String::from_utf8_lossy(&script));

@@ -30,7 +30,7 @@ use std::time::{Duration, Instant};
 /// The search for a suite is not cut shorter, however small the budget is.
 const MIN_SEARCH_TIME: Duration = Duration::from_secs(3);
 
-pub fn conform(registry: &Registry, args: &args::Conform) -> Result<Verdict, Failure> {
+pub(crate) fn conform(registry: &Registry, args: &args::Conform) -> Result<Verdict, Failure> {
     let start = now();
     let entry = explore::only_entry(registry, &args.algorithm)?;
     refuse_native_steps(entry)?;

@@ -25,7 +25,7 @@ const MIN_SHARED_ROUNDS: usize = 3;
 
 /// Prints the runs of one algorithm. Use one printer for all of them, so that a run can refer to an
 /// earlier one.
-pub struct Printer<'a> {
+pub(crate) struct Printer<'a> {
     entry: &'a Entry,
     is_full: bool,
     printed: Mutex<Vec<Printed>>,
@@ -41,16 +41,16 @@ struct Printed {
 }
 
 impl<'a> Printer<'a> {
-    pub fn new(entry: &'a Entry, args: &args::Check) -> Self {
+    pub(crate) fn new(entry: &'a Entry, args: &args::Check) -> Self {
         Printer { entry, is_full: args.full, printed: Mutex::default() }
     }
 
     /// Prints what is violated, the run, and the `command` that reproduces it.
-    pub fn violation(&self, v: &Violation, command: &str) {
+    pub(crate) fn violation(&self, v: &Violation, command: &str) {
         print!("{}", self.violation_text(v, command));
     }
 
-    pub fn violation_text(&self, v: &Violation, command: &str) -> String {
+    pub(crate) fn violation_text(&self, v: &Violation, command: &str) -> String {
         let mut text =
             format!("\n{} `{}`: {}\n", v.kind.word().to_uppercase(), v.property, v.explanation);
         text += &self.run(&v.property, &v.run, Some(v));
@@ -91,7 +91,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Prints the run of each `#[sometimes]` function that was reached, and ends the list of runs.
-    pub fn witnesses(&self, requirements: &[Requirement]) {
+    pub(crate) fn witnesses(&self, requirements: &[Requirement]) {
         for Requirement { name, witness, .. } in requirements {
             let Some(run) = witness else { continue };
             match run.rounds.last() {
@@ -104,7 +104,7 @@ impl<'a> Printer<'a> {
     }
 
     /// Prints each run that stays stuck, and ends the list of runs.
-    pub fn stalls(&self, requirements: &[Requirement]) {
+    pub(crate) fn stalls(&self, requirements: &[Requirement]) {
         for Requirement { name, stall, .. } in requirements {
             let Some(run) = stall else { continue };
             println!(
@@ -233,7 +233,7 @@ fn shared<'a>(
 }
 
 /// The fields of a run in `--json`.
-pub fn run_json(run: &Counterexample) -> Value {
+pub(crate) fn run_json(run: &Counterexample) -> Value {
     let rounds: Vec<Value> = run
         .rounds
         .iter()
@@ -265,7 +265,7 @@ pub fn run_json(run: &Counterexample) -> Value {
     })
 }
 
-pub fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
+pub(crate) fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
     let mut out = json!({ "algorithm": entry.name, "property": v.property, "kind": v.kind.word(), "explanation": v.explanation });
     if let (Value::Object(out), Value::Object(run)) = (&mut out, run_json(&v.run)) {
         out.extend(run);
@@ -283,7 +283,7 @@ pub fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
 }
 
 /// What is violated, in the words of its author.
-pub fn meant(a: &Algorithm, v: &Violation) -> Option<String> {
+pub(crate) fn meant(a: &Algorithm, v: &Violation) -> Option<String> {
     documentation(a, &v.property)
 }
 

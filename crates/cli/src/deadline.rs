@@ -10,20 +10,20 @@ use std::time::{Duration, Instant};
 /// The evaluator and the prover follow expressions by recursion.
 const STACK_BYTES: usize = 64 << 20;
 /// How often a child process or a lock is examined.
-pub const POLL_INTERVAL: Duration = Duration::from_millis(10);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 #[derive(Clone, Copy)]
-pub struct Deadline {
+pub(crate) struct Deadline {
     start: Instant,
     limit: Duration,
 }
 
 impl Deadline {
-    pub fn after(limit: Duration) -> Deadline {
+    pub(crate) fn after(limit: Duration) -> Deadline {
         Deadline { start: now(), limit }
     }
 
-    pub fn has_passed(self) -> bool {
+    pub(crate) fn has_passed(self) -> bool {
         self.start.elapsed() >= self.limit
     }
 
@@ -32,7 +32,7 @@ impl Deadline {
         clippy::disallowed_methods,
         reason = "`std` cannot wait for a process or a lock with a timeout"
     )]
-    pub fn pause(self) -> bool {
+    pub(crate) fn pause(self) -> bool {
         std::thread::sleep(POLL_INTERVAL);
         !self.has_passed()
     }
@@ -40,7 +40,7 @@ impl Deadline {
 
 /// Runs `work` in a thread that may last until the process exits. The channel is closed without a
 /// result if the thread panics or cannot start.
-pub fn detach<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Receiver<T> {
+pub(crate) fn detach<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Receiver<T> {
     let (sender, result) = mpsc::channel();
     let _ =
         std::thread::Builder::new().stack_size(STACK_BYTES).spawn(move || _ = sender.send(work()));

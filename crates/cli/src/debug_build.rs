@@ -23,13 +23,13 @@ pub fn set_package_directory(directory: &'static str) {
 
 /// A note that is printed after a delay, unless this value is dropped before.
 #[must_use]
-pub struct PendingNote {
+pub(crate) struct PendingNote {
     _cancellation: Sender<()>,
 }
 
 impl PendingNote {
     /// `None` in a release build, and for a command that is short or mostly waits.
-    pub fn of(command: &Command) -> Option<PendingNote> {
+    pub(crate) fn of(command: &Command) -> Option<PendingNote> {
         let is_wanted = cfg!(debug_assertions) && computes(command) && shows_progress();
         is_wanted.then(|| PendingNote::after(LONG, print))
     }

@@ -9,7 +9,7 @@ use crate::show::{now, program};
 use crate::{Failure, Verdict};
 use clap::Parser;
 
-pub fn demo(registry: &Registry, args: &Demo) -> Result<Verdict, Failure> {
+pub(crate) fn demo(registry: &Registry, args: &Demo) -> Result<Verdict, Failure> {
     let start = now();
     let program = program();
     let detail = if args.full { Detail::Full } else { Detail::Brief };

@@ -14,25 +14,25 @@ use heardof_core::{Datum, Interpreted, Sort};
 use serde_json::{Value, json};
 
 /// One entry for each of `entries` if `given` fixes parameters, else none.
-pub fn for_simulation(entries: &[&Entry], given: &[String]) -> Result<Vec<Entry>, Failure> {
+pub(crate) fn for_simulation(entries: &[&Entry], given: &[String]) -> Result<Vec<Entry>, Failure> {
     with_parameters(entries, given, |algorithm, _| Ok(algorithm.clone()))
 }
 
 /// As [`for_simulation`], and each specification assumes the fixed parameters.
-pub fn for_proof(entries: &[&Entry], given: &[String]) -> Result<Vec<Entry>, Failure> {
+pub(crate) fn for_proof(entries: &[&Entry], given: &[String]) -> Result<Vec<Entry>, Failure> {
     with_parameters(entries, given, assuming)
 }
 
 /// The `derived` entries if there are some, else the original ones.
-pub fn or_original<'a>(derived: &'a [Entry], entries: Vec<&'a Entry>) -> Vec<&'a Entry> {
+pub(crate) fn or_original<'a>(derived: &'a [Entry], entries: Vec<&'a Entry>) -> Vec<&'a Entry> {
     if derived.is_empty() { entries } else { derived.iter().collect() }
 }
 
 /// The start of the name of the `#[resilience]` function that states the values of `--param`.
-pub const FIXED_PARAMETERS: &str = "fixed_parameters";
+pub(crate) const FIXED_PARAMETERS: &str = "fixed_parameters";
 
 /// The field `fixed_parameters` of `--json`.
-pub fn fixed_json(entry: &Entry) -> Value {
+pub(crate) fn fixed_json(entry: &Entry) -> Value {
     Value::Object(
         entry
             .fixed()

@@ -18,7 +18,7 @@ use std::time::Duration;
 /// The default time limit of a search from the page.
 const SEARCH_TIME: Duration = Duration::from_secs(10);
 
-pub fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Failure> {
+pub(crate) fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Failure> {
     let entry = only_entry(registry, &args.algorithm)?;
     let model = scenario::model(registry, entry)?;
     if args.exports.any() {
@@ -38,7 +38,7 @@ pub fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Fai
 }
 
 /// The one algorithm that a word of the command line names.
-pub fn only_entry<'a>(registry: &'a Registry, word: &str) -> Result<&'a Entry, Failure> {
+pub(crate) fn only_entry<'a>(registry: &'a Registry, word: &str) -> Result<&'a Entry, Failure> {
     match registry.named(&[word.to_string()])?.as_slice() {
         [entry] => Ok(entry),
         several => {
@@ -51,7 +51,7 @@ pub fn only_entry<'a>(registry: &'a Registry, word: &str) -> Result<&'a Entry, F
 }
 
 /// How a scenario names the algorithm that the command line calls `word`.
-pub fn subject(entry: &Entry, word: &str) -> Subject {
+pub(crate) fn subject(entry: &Entry, word: &str) -> Subject {
     let name = Path::new(source::parts(word).0)
         .file_name()
         .map(|name| name.to_string_lossy().into_owned());

@@ -25,7 +25,7 @@ const TRIES: usize = 50;
 const SEED: u64 = 1;
 
 /// A page with two runs of each algorithm.
-pub fn gallery(title: &str, entries: &[&Entry]) -> Result<Page, Failure> {
+pub(crate) fn gallery(title: &str, entries: &[&Entry]) -> Result<Page, Failure> {
     let mut page = Page::new(title);
     for entry in entries {
         let undrawn =

@@ -27,7 +27,7 @@ struct Report {
     figures: Value,
 }
 
-pub fn judge(registry: &Registry, args: &args::Judge) -> Result<Verdict, Failure> {
+pub(crate) fn judge(registry: &Registry, args: &args::Judge) -> Result<Verdict, Failure> {
     let start = now();
     scenario::check_name(args.save.as_deref())?;
     let mut remaining = MAX_BYTES;

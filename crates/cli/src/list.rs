@@ -121,7 +121,7 @@ fn fault_model(typed: &Typed) -> &'static str {
     }
 }
 
-pub fn list(registry: &Registry, args: &args::List) -> Result<Verdict, Failure> {
+pub(crate) fn list(registry: &Registry, args: &args::List) -> Result<Verdict, Failure> {
     let start = now();
     let shown: Vec<&Entry> = match args.algorithms.as_slice() {
         [] => registry.entries().iter().filter(|e| args.wrong || e.wrong.is_none()).collect(),
@@ -222,7 +222,7 @@ pub fn current_listing(registry: &Registry) -> String {
     stored::text(registry, row)
 }
 
-pub fn explain(registry: &Registry, args: &args::Explain) -> Result<Verdict, Failure> {
+pub(crate) fn explain(registry: &Registry, args: &args::Explain) -> Result<Verdict, Failure> {
     let start = now();
     let entries = registry.named(&args.algorithms)?;
     if args.pictures.any() {

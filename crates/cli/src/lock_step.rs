@@ -12,19 +12,19 @@ fn properties(entry: &Entry) -> Vec<LockStepOnly> {
     LockStepOnly::all(&entry.program())
 }
 
-pub fn names(entry: &Entry) -> Vec<String> {
+pub(crate) fn names(entry: &Entry) -> Vec<String> {
     properties(entry).into_iter().map(|property| property.name).collect()
 }
 
 /// The field `lock_step_only` of `--json`.
-pub fn json(entry: &Entry) -> Value {
+pub(crate) fn json(entry: &Entry) -> Value {
     let one =
         |it: LockStepOnly| json!({ "name": it.name, "reason": it.reason, "missing": it.missing });
     properties(entry).into_iter().map(one).collect()
 }
 
 /// One line with its end, or nothing if all properties transfer.
-pub fn line(entry: &Entry) -> String {
+pub(crate) fn line(entry: &Entry) -> String {
     let mut all = properties(entry);
     // Those of the order only serve the proof, so they are the first to be left out.
     let order = entry.machine.algorithm().linearization_order().unwrap_or_default();

@@ -29,7 +29,7 @@ pub fn embed_book(files: &'static [(&'static str, &'static str)]) {
     BOOK.get_or_init(|| Book { files, omitted: OMITTED });
 }
 
-pub fn manual(args: &args::Manual) -> Result<Verdict, Failure> {
+pub(crate) fn manual(args: &args::Manual) -> Result<Verdict, Failure> {
     let book = *BOOK.get().ok_or_else(|| {
         Failure::usage("only the program `heardof` contains the manual: run `heardof manual`")
     })?;

@@ -61,7 +61,7 @@ struct ByProver {
     seconds: f64,
 }
 
-pub fn mutants(registry: &Registry, args: &args::Mutants) -> Result<Verdict, Failure> {
+pub(crate) fn mutants(registry: &Registry, args: &args::Mutants) -> Result<Verdict, Failure> {
     let start = now();
     let entries: Vec<&Entry> =
         if args.all { registry.right().collect() } else { registry.named(&args.algorithms)? };

@@ -52,7 +52,7 @@ const RESERVED: [&str; 12] = [
 /// The longest name of a crate, in bytes.
 const MAX_NAME: usize = 64;
 
-pub fn new(args: &New) -> Result<Verdict, Failure> {
+pub(crate) fn new(args: &New) -> Result<Verdict, Failure> {
     let directory = &args.name;
     let name = crate_name(directory)?;
     let libraries = Libraries::find(args.heardof.as_deref())?;

@@ -7,7 +7,7 @@ use std::path::Path;
 
 impl Pictures {
     /// Writes the requested files of `page`, and names each unless `quiet` is set.
-    pub fn write(&self, page: &Page, quiet: bool) -> Result<(), Failure> {
+    pub(crate) fn write(&self, page: &Page, quiet: bool) -> Result<(), Failure> {
         if let Some(path) = &self.html {
             write(path, &page.text(), quiet)?;
         }

@@ -2,9 +2,9 @@
 
 pub(crate) mod adversary;
 pub(crate) mod assumptions;
-pub mod certificates;
+pub(crate) mod certificates;
 pub(crate) mod components;
-pub mod cross_check;
+pub(crate) mod cross_check;
 mod diagnose;
 pub(crate) mod execution;
 mod explain_proof;
@@ -14,7 +14,7 @@ mod induction;
 mod infer;
 mod interim;
 pub(crate) mod judgement;
-pub mod output;
+pub(crate) mod output;
 mod progress;
 mod record;
 mod reuse;
@@ -59,7 +59,7 @@ use stored::Stored;
 /// The most work for minimising one proof, or for putting it into words.
 const PROOF_EDITING: Duration = Duration::from_secs(10);
 
-pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
+pub(crate) fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
     let interim = Interim::new(args);
     let Some((found, start)) = interim.within_limit(|| attempt(registry, args, &interim))? else {
         return Ok(Verdict::Holds);
@@ -284,7 +284,7 @@ fn settings(args: &args::Prove) -> Result<Settings, Failure> {
 
 /// The solver that searches. That a second one is there, if there has to be one, is seen before
 /// anything is proved.
-pub fn solver(args: &args::Prove) -> Result<Choice, Failure> {
+pub(crate) fn solver(args: &args::Prove) -> Result<Choice, Failure> {
     let find = |choice| solver::locate(&choice).map_err(|e| Failure::usage(e.to_string()));
     match args.solver {
         args::SolverChoice::Z3 => find(Choice::Z3),
@@ -392,10 +392,12 @@ fn prove_these(
 
     // A search for small counterexamples would only repeat what a complete inference has done.
     let are_inferred = algorithms.iter().all(|it| it.inferred.is_some_and(Inferred::is_complete));
-    let mut shortcuts = Shortcuts::default();
-    shortcuts.stop_at_refutation =
-        !args.keep_going && args.evidence.certificates.is_none() && !are_inferred;
-    shortcuts.early_quantifiers = !args.asks_for_proofs();
+    let shortcuts = Shortcuts {
+        stop_at_refutation: !args.keep_going
+            && args.evidence.certificates.is_none()
+            && !are_inferred,
+        early_quantifiers: !args.asks_for_proofs(),
+    };
     let proved = std::thread::scope(|scope| {
         // With reused proofs, rustc takes longer than the search, which leaves cores idle.
         if settings.threads > 1

@@ -37,7 +37,7 @@ use std::time::Duration;
 
 /// A refuted condition, explained.
 #[derive(Clone)]
-pub struct Refuted {
+pub(crate) struct Refuted {
     name: String,
     /// The function of the specification that it is about, and what its author wrote above it.
     about: String,
@@ -74,7 +74,7 @@ struct Runs {
 
 /// Explains every refuted condition, and returns the violating runs, including the `known` ones.
 /// `timeout` limits each explanation, each replay, and the runs of the checker.
-pub fn refuted(
+pub(crate) fn refuted(
     entry: &Entry,
     problem: &Problem,
     proofs: &[Proof],
@@ -123,7 +123,7 @@ pub fn refuted(
 }
 
 /// Whether one of the runs violates the claim of `condition`.
-pub fn is_violated(condition: &Condition, runs: &Violations) -> bool {
+pub(crate) fn is_violated(condition: &Condition, runs: &Violations) -> bool {
     Runs { violated: runs.found().to_vec(), ..Runs::default() }.violate(condition, &[])
 }
 
@@ -158,12 +158,12 @@ fn one(
 }
 
 /// What to do about a calculation that may grow fast.
-pub const GROWTH_ADVICE: &str = "this number of 64 bits may grow fast enough to overflow: bound it \
+pub(crate) const GROWTH_ADVICE: &str = "this number of 64 bits may grow fast enough to overflow: bound it \
                                  with `min` where it is stored, or by a guard or an invariant here, \
                                  or use saturating arithmetic (`saturating_add`, `saturating_mul`)";
 
 /// Whether a condition demands a bound on such a calculation.
-pub fn is_about_growth(entry: &Entry, condition: &str) -> bool {
+pub(crate) fn is_about_growth(entry: &Entry, condition: &str) -> bool {
     let Some((operation, line)) = Topic::of(condition).and_then(Topic::operation) else {
         return false;
     };
@@ -173,7 +173,7 @@ pub fn is_about_growth(entry: &Entry, condition: &str) -> bool {
 }
 
 /// `locked`, for `inductive/Exchange/locked.2`.
-pub fn about(name: &str) -> String {
+pub(crate) fn about(name: &str) -> String {
     Topic::of(name).map_or_else(|| name.into(), Topic::short)
 }
 
@@ -581,7 +581,7 @@ fn stronger(explanation: &Explanation) -> String {
 
 impl Refuted {
     /// Explains another counterexample for the same algorithm, without running the checker again.
-    pub fn another(
+    pub(crate) fn another(
         &self,
         entry: &Entry,
         problem: &Problem,
@@ -594,7 +594,7 @@ impl Refuted {
     }
 
     /// For people.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let verdict = if self.has_run { "refuted" } else { "not proved" };
         let name = &self.name;
         format!(
@@ -604,7 +604,7 @@ impl Refuted {
     }
 
     /// The text without its first line.
-    pub fn details(&self) -> String {
+    pub(crate) fn details(&self) -> String {
         let mut lines: Vec<String> = vec![];
         if !self.has_run && self.is_initial {
             lines.push("  this state is initial, so the first round can break the claim".into());
@@ -655,7 +655,7 @@ impl Refuted {
     }
 
     /// For programs.
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         let [head, rows @ ..] = self.explanation.table.as_slice() else { return Value::Null };
         let row = |row: &Vec<String>| {
             Value::Object(head.iter().cloned().zip(row.iter().map(|cell| json!(cell))).collect())
@@ -679,11 +679,11 @@ impl Refuted {
         })
     }
     /// Whether a run violates the claim of the condition.
-    pub fn has_run(&self) -> bool {
+    pub(crate) fn has_run(&self) -> bool {
         self.has_run
     }
     /// The condition's name.
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         &self.name
     }
 }

@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 /// Reads the traces of one run, and the messages of the processes that have none.
-pub fn read(files: &[PathBuf]) -> Result<(Vec<Trace>, Forgeries), Failure> {
+pub(crate) fn read(files: &[PathBuf]) -> Result<(Vec<Trace>, Forgeries), Failure> {
     let one = |file: &PathBuf| {
         let name = file.display().to_string();
         let bytes = std::fs::read(file)
@@ -39,7 +39,7 @@ const WIDEST_VALUE: usize = 60;
 
 /// In which states a replay evaluates properties and invariants.
 #[derive(Clone, Copy)]
-pub enum Judging {
+pub(crate) enum Judging {
     Never,
     /// In as many as [`TIME_PER_CLAIM`] allows.
     Sampled,
@@ -47,7 +47,7 @@ pub enum Judging {
 }
 
 /// Replays the traces of one run.
-pub fn replay_traces(
+pub(crate) fn replay_traces(
     entry: &Entry,
     traces: &[Trace],
     forgeries: &Forgeries,
@@ -69,7 +69,7 @@ pub fn replay_traces(
 }
 
 /// A value for a table: a long one is cut, and a long `Vec` is given by its length.
-pub fn abbreviated(value: &Datum) -> String {
+pub(crate) fn abbreviated(value: &Datum) -> String {
     let fits = |text: &String| text.chars().nth(WIDEST_VALUE).is_none();
     match value.as_sequence() {
         Some(elements) => {
@@ -88,7 +88,7 @@ pub fn abbreviated(value: &Datum) -> String {
 }
 
 /// The first of some rounds, as `[3, 4]` or `[3, 4, .., 12] and 70 more`.
-pub fn some_rounds(rounds: &[usize]) -> String {
+pub(crate) fn some_rounds(rounds: &[usize]) -> String {
     match rounds.split_at_checked(20) {
         Some((first, rest @ [_, ..])) => format!("{first:?} and {} more", rest.len()),
         _ => format!("{rounds:?}"),
@@ -96,7 +96,7 @@ pub fn some_rounds(rounds: &[usize]) -> String {
 }
 
 /// A sentence for each property or invariant that the run violates.
-pub fn violations(found: &Findings) -> impl Iterator<Item = String> {
+pub(crate) fn violations(found: &Findings) -> impl Iterator<Item = String> {
     found.claims.iter().filter_map(|claim| {
         let (name, rounds) = (&claim.name, claim.violated?);
         let when = rounds
@@ -110,7 +110,7 @@ pub fn violations(found: &Findings) -> impl Iterator<Item = String> {
 }
 
 /// Lines that say how much of the run was compared and judged.
-pub fn coverage(found: &Findings) -> Vec<String> {
+pub(crate) fn coverage(found: &Findings) -> Vec<String> {
     let (all, held) =
         (found.replay.process_rounds, found.claims.iter().filter(|claim| claim.violated.is_none()));
     let (complete, partial): (Vec<&Claim>, Vec<&Claim>) =
@@ -137,14 +137,14 @@ pub fn coverage(found: &Findings) -> Vec<String> {
 }
 
 /// The properties and invariants, for `--json`.
-pub fn claims_json(found: &Findings) -> Vec<Value> {
+pub(crate) fn claims_json(found: &Findings) -> Vec<Value> {
     let one = |c: &Claim| json!({ "name": c.name, "applicable": c.applicable, "evaluated": c.evaluated, "violated_after_rounds": c.violated });
     found.claims.iter().map(one).collect()
 }
 
 /// The run of these traces as a picture, with the places where it is not the model's; `alive` are
 /// those that were not killed.
-pub fn drawn(
+pub(crate) fn drawn(
     entry: &Entry,
     traces: &[Trace],
     forgeries: &Forgeries,
@@ -162,12 +162,12 @@ pub fn drawn(
 }
 
 /// What a replay says of predicates that did not hold.
-pub fn outside(replay: &Replay) -> impl Iterator<Item = String> {
+pub(crate) fn outside(replay: &Replay) -> impl Iterator<Item = String> {
     let violated = replay.predicates.iter().filter(|p| !p.violated.is_empty());
     violated.map(|p| format!("`{}` does not hold in rounds {}.", p.name, some_rounds(&p.violated)))
 }
 
-pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failure> {
+pub(crate) fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failure> {
     let start = now();
     let (traces, forgeries) = read(&args.recordings())?;
     let entry = registry

@@ -14,7 +14,7 @@ use heardof_explorer::parameters::constraint;
 
 /// Turns `--roles` into `-n` and `--param`. Afterwards only `check`, `mutants` and `conform` read
 /// the flag.
-pub fn resolve(registry: &Registry, command: &mut Command) -> Result<(), Failure> {
+pub(crate) fn resolve(registry: &Registry, command: &mut Command) -> Result<(), Failure> {
     let parameter = |algorithms: &[String], given: &GivenRoles| {
         let [entry] = registry.named(algorithms)?[..] else {
             return Err(Failure::usage("--roles: expected one algorithm"));
@@ -68,7 +68,7 @@ pub fn resolve(registry: &Registry, command: &mut Command) -> Result<(), Failure
 }
 
 /// The entry of `Options::parameters` that fixes the roles, or their sizes.
-pub fn fixed(a: &Algorithm, given: &GivenRoles) -> Result<(String, Datum), Failure> {
+pub(crate) fn fixed(a: &Algorithm, given: &GivenRoles) -> Result<(String, Datum), Failure> {
     let (name, assignment) = assignment(a, given)?;
     if !given.has_sizes {
         return Ok((name.into(), assignment));
@@ -79,7 +79,7 @@ pub fn fixed(a: &Algorithm, given: &GivenRoles) -> Result<(String, Datum), Failu
 }
 
 /// The error for roles that `#[resilience]` does not admit.
-pub fn excluded(entry: &Entry, GivenRoles { text, .. }: &GivenRoles) -> Failure {
+pub(crate) fn excluded(entry: &Entry, GivenRoles { text, .. }: &GivenRoles) -> Failure {
     let constraint = constraint(entry.machine.algorithm());
     Failure::usage(format!("{} --roles {text}: expected parameters with {constraint}", entry.name))
 }

@@ -18,7 +18,7 @@ use std::path::Path;
 
 /// The safety predicates that the algorithm does not enforce by waiting: the network must keep
 /// them.
-pub fn assumed(entry: &Entry) -> Vec<String> {
+pub(crate) fn assumed(entry: &Entry) -> Vec<String> {
     assumed_predicates(entry.machine.algorithm())
 }
 
@@ -38,7 +38,7 @@ fn cluster_of(entry: &Entry, args: &args::Run) -> Result<Cluster, Failure> {
     Ok(cluster)
 }
 
-pub fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
+pub(crate) fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
     let entry = registry.running(&args.algorithm)?;
     let cluster = cluster_of(entry, args)?;
     let (a, assumed) = (entry.machine.algorithm(), assumed(entry));
@@ -159,7 +159,7 @@ fn end_event(outcome: &Outcome) -> serde_json::Value {
 }
 
 /// A cluster for one run gets its certificates and signing keys with its file, if it needs them.
-pub fn secure(transport: TransportKind, signs: bool, file: &Path) -> Result<(), Failure> {
+pub(crate) fn secure(transport: TransportKind, signs: bool, file: &Path) -> Result<(), Failure> {
     if transport == TransportKind::Tls || signs {
         heardof_net::make_certificates(&Cluster::read(file)?)?;
     }
@@ -167,7 +167,7 @@ pub fn secure(transport: TransportKind, signs: bool, file: &Path) -> Result<(), 
 }
 
 /// `certificates`: creates or renews those of a cluster.
-pub fn certificates(args: &args::Certificates) -> Result<Verdict, Failure> {
+pub(crate) fn certificates(args: &args::Certificates) -> Result<Verdict, Failure> {
     let cluster = Cluster::read(&args.cluster)?;
     check_name(&cluster)?;
 

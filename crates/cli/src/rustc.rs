@@ -10,7 +10,7 @@ mod library;
 mod program;
 mod toolchain;
 
-pub use confirmation::Confirmation;
+pub(crate) use confirmation::Confirmation;
 
 use crate::deadline::{Deadline, POLL_INTERVAL, detach};
 use crate::procfs::resident_bytes_of;
@@ -47,7 +47,7 @@ const SOLVER_BUDGET: Duration = Duration::from_secs(4);
 const MAX_RESIDENT_BYTES: u64 = 1 << 30;
 
 /// What a command asks for.
-pub struct Request<'a> {
+pub(crate) struct Request<'a> {
     pub registry: &'a Registry,
     pub flags: args::Rustc,
     /// Finds arguments for the branches that sampling misses.
@@ -61,7 +61,7 @@ impl Request<'_> {
     ///
     /// # Errors
     /// If the comparison is demanded and cannot be made here.
-    pub fn confirm(&self, entry: &Entry, verdict: Verdict) -> Result<Confirmation, Failure> {
+    pub(crate) fn confirm(&self, entry: &Entry, verdict: Verdict) -> Result<Confirmation, Failure> {
         let is_demanded = self.flags.rustc;
         let outcome = match &entry.file {
             None => Outcome::NoFile,
@@ -86,7 +86,7 @@ impl Request<'_> {
 
     /// Compiles a file into the cache, where [`Request::confirm`] finds it. That also repeats and
     /// reports whatever fails here.
-    pub fn compile_ahead(&self, entry: &Entry) {
+    pub(crate) fn compile_ahead(&self, entry: &Entry) {
         let deadline = Deadline::after(self.timeout.max(MIN_TIMEOUT));
         if let Some(place) = entry.file.as_ref().filter(|_| !self.flags.no_rustc)
             && let Ok(toolchain) = Toolchain::find(deadline)
@@ -138,7 +138,7 @@ impl Request<'_> {
 }
 
 /// The comparison of `check --rustc`, which it prints. `check` works without a solver, too.
-pub fn before_check(
+pub(crate) fn before_check(
     registry: &Registry,
     entry: &Entry,
     args: &args::Check,

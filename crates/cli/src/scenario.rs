@@ -55,7 +55,7 @@ fn assert_passes(model: &Model<'_>, path: &Path) {
 }
 
 /// Whether a file of the command line is a scenario.
-pub fn is_scenario(path: &Path) -> bool {
+pub(crate) fn is_scenario(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("scenario"))
 }
 
@@ -71,7 +71,7 @@ fn malformed(path: &Path, error: &text::Malformed) -> Failure {
     Failure::usage(format!("{}{line}: {}", path.display(), error.problem))
 }
 
-pub fn read(path: &Path) -> Result<String, Failure> {
+pub(crate) fn read(path: &Path) -> Result<String, Failure> {
     let mut bytes = vec![];
     // One more byte shows that the file exceeds the limit.
     std::fs::File::open(path)
@@ -82,7 +82,7 @@ pub fn read(path: &Path) -> Result<String, Failure> {
 }
 
 /// The run of the file at `path`, which has this text.
-pub fn open(model: &Model<'_>, path: &Path, text: &str) -> Result<Run, Failure> {
+pub(crate) fn open(model: &Model<'_>, path: &Path, text: &str) -> Result<Run, Failure> {
     Ok(Run::new(
         model,
         text::parse(text, model.algorithm()).map_err(|error| malformed(path, &error))?,
@@ -90,7 +90,7 @@ pub fn open(model: &Model<'_>, path: &Path, text: &str) -> Result<Run, Failure> 
 }
 
 /// The model of an algorithm of the registry.
-pub fn model<'a>(registry: &Registry, entry: &'a Entry) -> Result<Model<'a>, Failure> {
+pub(crate) fn model<'a>(registry: &Registry, entry: &'a Entry) -> Result<Model<'a>, Failure> {
     if let Some(why) = entry.missing_text() {
         return Err(Failure::usage(why));
     }
@@ -132,7 +132,7 @@ fn entry<'a>(
 }
 
 /// `replay` for scenarios.
-pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failure> {
+pub(crate) fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failure> {
     let (start, files) = (now(), args.recordings());
     if let Some(other) = files.iter().find(|file| !is_scenario(file)) {
         return Err(Failure::usage(format!(
@@ -227,7 +227,7 @@ fn summary(model: &Model<'_>, run: &Run, report: &Report) -> String {
 }
 
 /// A line for each finding, then the verdict on the run called `name`.
-pub fn described(model: &Model<'_>, run: &Run, report: &Report, name: &str) -> String {
+pub(crate) fn described(model: &Model<'_>, run: &Run, report: &Report, name: &str) -> String {
     let line = |placed: &Placed| match placed {
         (Some(_), finding) => {
             format!("{} {}\n", labels(finding.kind).0, run.sentence(model, placed))

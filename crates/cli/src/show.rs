@@ -1,19 +1,19 @@
 //! Tables, JSON and progress bars, the same for every command.
 
-pub use heardof_explorer::page::grouped;
-pub use heardof_explorer::report::table;
+pub(crate) use heardof_explorer::page::grouped;
+pub(crate) use heardof_explorer::report::table;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 /// The time: here is one of the two places of the project that read a clock.
 #[expect(clippy::disallowed_methods, reason = "a command measures how long it takes")]
-pub fn now() -> Instant {
+pub(crate) fn now() -> Instant {
     Instant::now()
 }
 
 /// The name of this program, for commands to repeat: `heardof`, or that of a user's own crate.
-pub fn program() -> String {
+pub(crate) fn program() -> String {
     let first = std::env::args_os().next().map(std::path::PathBuf::from);
     first
         .and_then(|path| Some(path.file_stem()?.to_string_lossy().into_owned()))
@@ -21,12 +21,12 @@ pub fn program() -> String {
 }
 
 /// An empty cell says that it is empty.
-pub fn dash(cell: String) -> String {
+pub(crate) fn dash(cell: String) -> String {
     if cell.is_empty() { "–".into() } else { cell }
 }
 
 /// What `--json` prints: the verdict and the seconds first, then the figures of the command.
-pub fn json(verdict: crate::Verdict, seconds: f64, figures: Value) -> String {
+pub(crate) fn json(verdict: crate::Verdict, seconds: f64, figures: Value) -> String {
     let mut out =
         json!({ "verdict": verdict.word(), "seconds": (seconds * 1000.0).round() / 1000.0 });
     if let (Value::Object(out), Value::Object(figures)) = (&mut out, figures) {
@@ -36,7 +36,7 @@ pub fn json(verdict: crate::Verdict, seconds: f64, figures: Value) -> String {
 }
 
 /// A spinner with a message on a terminal; silent where output is piped or `quiet`.
-pub fn spinner(quiet: bool) -> ProgressBar {
+pub(crate) fn spinner(quiet: bool) -> ProgressBar {
     if quiet {
         return ProgressBar::hidden();
     }

@@ -1,7 +1,7 @@
 //! `simulate`: the real node under every fault, replayed in lock-step.
 
 mod drawn;
-pub mod lies;
+pub(crate) mod lies;
 mod progress;
 mod sizes;
 mod subject;
@@ -24,7 +24,7 @@ use serde_json::{Value, json};
 use sizes::OfSize;
 use subject::{Allowed, Runs, Subject};
 
-pub fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, Failure> {
+pub(crate) fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, Failure> {
     let start = now();
     let entries: Vec<&Entry> = match args.all {
         true => registry.right().collect(),

@@ -7,7 +7,7 @@ use heardof_prove::solve::{self, Settings};
 use heardof_prove::solver::{self, Choice};
 use serde_json::{Value, json};
 
-pub fn solve(args: &args::Solve) -> Result<Verdict, Failure> {
+pub(crate) fn solve(args: &args::Solve) -> Result<Verdict, Failure> {
     let start = now();
     let solver = solver::locate(&Choice::Z3).map_err(|e| Failure::usage(e.to_string()))?;
     let settings = Settings { solver, total: args.timeout, ..Settings::default() };

@@ -12,13 +12,13 @@ use std::io::{self, IsTerminal, Read as _};
 use std::path::{Path, PathBuf};
 
 /// Whether a word of the command line is a file, not a name.
-pub fn is_file(word: &str) -> bool {
+pub(crate) fn is_file(word: &str) -> bool {
     let (file, _) = parts(word);
     file == "-" || file.ends_with(".rs") || file.contains(['/', '\\'])
 }
 
 /// Whether a word means standard input. It can be read once, and not by every process of a cluster.
-pub fn is_standard_input(word: &str) -> bool {
+pub(crate) fn is_standard_input(word: &str) -> bool {
     parts(word).0 == "-"
 }
 
@@ -45,7 +45,7 @@ fn words(command: &Command) -> (Vec<String>, bool) {
 }
 
 /// What came of the files of a command line.
-pub enum Files {
+pub(crate) enum Files {
     /// All of them were read.
     Good,
     /// Something is wrong, and it was shown.
@@ -54,7 +54,7 @@ pub enum Files {
 
 /// Reads the files that `command` names and adds their algorithms to the registry. What is wrong
 /// with them is printed.
-pub fn read(registry: &mut Registry, command: &Command) -> Files {
+pub(crate) fn read(registry: &mut Registry, command: &Command) -> Files {
     let (words, is_json) = words(command);
     let mut wrong: Vec<Wrong> = vec![];
     for word in words.iter().filter(|word| is_file(word)) {
@@ -124,7 +124,11 @@ fn add(registry: &mut Registry, word: &str) -> Result<(), Wrong> {
 
 /// The algorithm `name` in a new `reading` of `file`, or the only one in it. The error is the plain
 /// text that a command would print.
-pub fn reread(file: &str, name: &str, reading: io::Result<Reading>) -> Result<Algorithm, String> {
+pub(crate) fn reread(
+    file: &str,
+    name: &str,
+    reading: io::Result<Reading>,
+) -> Result<Algorithm, String> {
     let fail = |message, reading| {
         Wrong { file: file.to_string(), message, reading }.text(&Renderer::plain())
     };
@@ -138,7 +142,7 @@ pub fn reread(file: &str, name: &str, reading: io::Result<Reading>) -> Result<Al
 }
 
 /// Reads a file, or standard input for `-`.
-pub fn load(file: &str, registry: &Registry) -> io::Result<Reading> {
+pub(crate) fn load(file: &str, registry: &Registry) -> io::Result<Reading> {
     // One byte more than the limit shows that a file is too large, even if it is an endless device.
     let load = |path: &Path| {
         let source: Box<dyn io::Read> = if path == Path::new("-") {

@@ -17,7 +17,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 /// The longest time between two lines of progress.
-pub const MAX_SILENCE: Duration = Duration::from_secs(10);
+pub(crate) const MAX_SILENCE: Duration = Duration::from_secs(10);
 /// A stage that ends sooner prints no line.
 const DELAY: Duration = Duration::from_secs(2);
 /// How long a stage may outlast [`SLACK`] times its work.
@@ -30,7 +30,7 @@ const UNDECIDED: i32 = 3;
 
 /// How a command shows its progress.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Style {
+pub(crate) enum Style {
     /// A spinner on a terminal, and lines on standard output.
     Lines,
     /// The same, with a line only after a long silence.
@@ -43,7 +43,7 @@ pub enum Style {
 
 /// A running stage. It ends when it is dropped.
 #[must_use]
-pub struct Stage {
+pub(crate) struct Stage {
     title: String,
     bar: ProgressBar,
     /// Dropping the sender ends the thread.
@@ -56,7 +56,7 @@ thread_local! {
 }
 
 /// Runs a command, whose stages begin on this thread.
-pub fn with_style<T>(style: Style, command: impl FnOnce() -> T) -> T {
+pub(crate) fn with_style<T>(style: Style, command: impl FnOnce() -> T) -> T {
     let outer = COMMAND.replace(Some((style, now())));
     let result = command();
     COMMAND.set(outer);
@@ -64,7 +64,7 @@ pub fn with_style<T>(style: Style, command: impl FnOnce() -> T) -> T {
 }
 
 /// Begins a stage that takes at most `work` on an idle machine. Stages do not overlap.
-pub fn stage(subject: &str, activity: &str, work: Duration) -> Stage {
+pub(crate) fn stage(subject: &str, activity: &str, work: Duration) -> Stage {
     let (style, command_start) = COMMAND.get().unwrap_or((Style::Spinner, now()));
     let title = format!("{subject}: {activity}");
     let bar = spinner(style == Style::Json);
@@ -79,30 +79,30 @@ pub fn stage(subject: &str, activity: &str, work: Duration) -> Stage {
 
 /// While the result lives, no limit ends the process. Hold it to write a file or a whole report, and
 /// wait for no other thread meanwhile.
-pub fn uninterrupted() -> std::io::StdoutLock<'static> {
+pub(crate) fn uninterrupted() -> std::io::StdoutLock<'static> {
     std::io::stdout().lock()
 }
 
 /// Ends an unfinished command with its solvers.
-pub fn exit(verdict: Verdict) -> ! {
+pub(crate) fn exit(verdict: Verdict) -> ! {
     let _output = uninterrupted();
     heardof_prove::solver::kill_all_before_exit();
     std::process::exit(if verdict == Verdict::Violated { VIOLATED } else { UNDECIDED })
 }
 
 /// The work of `count` parts that each take at most `each`.
-pub fn times(each: Duration, count: usize) -> Duration {
+pub(crate) fn times(each: Duration, count: usize) -> Duration {
     each.saturating_mul(u32::try_from(count).unwrap_or(u32::MAX))
 }
 
 impl Stage {
     /// Says what the stage is working on, such as `3 of 12`.
-    pub fn detail(&self, detail: &str) {
+    pub(crate) fn detail(&self, detail: &str) {
         self.bar.set_message(format!("{}: {detail}", self.title));
     }
 
     /// For code that reports to a spinner. Its message is also that of the lines.
-    pub fn bar(&self) -> &ProgressBar {
+    pub(crate) fn bar(&self) -> &ProgressBar {
         &self.bar
     }
 }

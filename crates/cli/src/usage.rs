@@ -9,7 +9,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 /// The one line for an error of the argument parser; `words` are the words of the command line, the
 /// program first.
-pub fn one_line(error: &clap::Error, words: &[String], program: &str) -> String {
+pub(crate) fn one_line(error: &clap::Error, words: &[String], program: &str) -> String {
     let command = crate::args::Args::command();
     let known = |word: &&String| command.get_subcommands().any(|c| c.get_name() == **word);
     let help = match words.get(1).filter(known) {

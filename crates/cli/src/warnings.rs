@@ -12,7 +12,7 @@ use heardof_explorer::warnings::{Warning, warnings};
 
 /// Prints the warnings for the algorithms of `command` on standard error. The command itself
 /// reports unknown names and type errors.
-pub fn print(registry: &Registry, command: &Command) {
+pub(crate) fn print(registry: &Registry, command: &Command) {
     let (all, names) = match command {
         Command::Check(args) => (args.all, &args.algorithms),
         Command::Prove(args) => (args.all, &args.algorithms),

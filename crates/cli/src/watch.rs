@@ -17,7 +17,7 @@ use std::time::Duration;
 const PAUSE: Duration = Duration::from_millis(150);
 
 /// The files that are to be watched, if that was asked for.
-pub fn asked(command: &Command) -> Option<Vec<String>> {
+pub(crate) fn asked(command: &Command) -> Option<Vec<String>> {
     let (watch, words) = match command {
         Command::Explain(a) => (a.watch, &a.algorithms),
         Command::Check(a) => (a.watch, &a.algorithms),
@@ -30,7 +30,7 @@ pub fn asked(command: &Command) -> Option<Vec<String>> {
 
 /// What the files have in them, those that they use too. A file that is just being replaced counts
 /// as empty.
-pub fn contents(files: &[String], registry: &Registry) -> BTreeMap<PathBuf, Vec<u8>> {
+pub(crate) fn contents(files: &[String], registry: &Registry) -> BTreeMap<PathBuf, Vec<u8>> {
     let read = files.iter().filter_map(|file| source::load(source::parts(file).0, registry).ok());
     let used = read.flat_map(|reading| reading.files).map(|file| file.path);
     let named = files.iter().map(|file| PathBuf::from(source::parts(file).0));
@@ -38,12 +38,12 @@ pub fn contents(files: &[String], registry: &Registry) -> BTreeMap<PathBuf, Vec<
 }
 
 /// Whether the files still have these [`contents`].
-pub fn is_unchanged(contents: &BTreeMap<PathBuf, Vec<u8>>) -> bool {
+pub(crate) fn is_unchanged(contents: &BTreeMap<PathBuf, Vec<u8>>) -> bool {
     contents.iter().all(|(path, text)| std::fs::read(path).unwrap_or_default() == *text)
 }
 
 /// Runs this command line without `--watch`, and again after every change, until it is interrupted.
-pub fn watch(files: &[String], registry: &Registry) -> ExitCode {
+pub(crate) fn watch(files: &[String], registry: &Registry) -> ExitCode {
     if files.is_empty() || files.iter().any(|file| file == "-") {
         eprintln!(
             "error: --watch: expected files, such as `paxos.rs`; a built-in algorithm cannot \

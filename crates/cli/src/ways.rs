@@ -13,11 +13,11 @@ const BETWEEN: &str = " │ ";
 
 /// What is known, by algorithm.
 #[derive(Debug, Default)]
-pub struct Known(BTreeMap<String, Ways>);
+pub(crate) struct Known(BTreeMap<String, Ways>);
 
 impl Known {
     /// What this file says, if it is there, and otherwise what the program was built with.
-    pub fn read(registry: &Registry, path: Option<&Path>) -> Result<Known, Failure> {
+    pub(crate) fn read(registry: &Registry, path: Option<&Path>) -> Result<Known, Failure> {
         let Some(path) = path.filter(|path| path.exists()) else {
             return Known::parse(registry.ways()).map_err(Failure::usage);
         };
@@ -42,12 +42,12 @@ impl Known {
     }
 
     /// What is known of an algorithm.
-    pub fn of(&self, algorithm: &str) -> Ways {
+    pub(crate) fn of(&self, algorithm: &str) -> Ways {
         self.0.get(algorithm).cloned().unwrap_or_default()
     }
 
     /// What led to these proofs. What is known of other conditions stays.
-    pub fn learn(&mut self, algorithm: &str, proofs: &[Proof]) {
+    pub(crate) fn learn(&mut self, algorithm: &str, proofs: &[Proof]) {
         for proof in proofs {
             let ways = self.0.entry(algorithm.into()).or_default();
             match (proof.way, &proof.verdict) {

@@ -1,5 +1,7 @@
 //! The tests of the language as its users write it.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 #[path = "pass/ben_or.rs"]
 mod ben_or;
 mod components;

@@ -184,7 +184,7 @@ pub(crate) struct Atom {
 
 impl Atom {
     /// The atom as an expression of its own.
-    pub fn closed(&self) -> Term {
+    pub(crate) fn closed(&self) -> Term {
         match (&self.reason, &self.definition) {
             (Some(reason), _) => reason.and(&self.term),
             (_, Some(definition)) => definition.replace(&BODY, &self.term),

@@ -101,13 +101,17 @@ pub(crate) struct Prover<'a> {
 }
 
 impl<'a> Prover<'a> {
-    pub fn new(algorithm: &'a Algorithm, settings: &'a Settings, budget: &'a Budget<'a>) -> Self {
+    pub(crate) fn new(
+        algorithm: &'a Algorithm,
+        settings: &'a Settings,
+        budget: &'a Budget<'a>,
+    ) -> Self {
         Prover { algorithm, settings, budget, proved: BTreeMap::new(), ways: Ways::new() }
     }
 
     /// Tries the conditions of the `functions` and the `wanted` ones, each with the work of
     /// `timeout`. Returns those without a proof.
-    pub fn attempt(
+    pub(crate) fn attempt(
         &mut self,
         functions: &[&Function],
         wanted: &BTreeSet<&str>,

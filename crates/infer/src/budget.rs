@@ -34,7 +34,7 @@ pub(crate) struct Budget<'a> {
 
 impl<'a> Budget<'a> {
     /// `is_hopeless` is asked at most once, and ends the inference.
-    pub fn start(
+    pub(crate) fn start(
         total: Duration,
         progress: &'a (dyn Fn(String) + Sync),
         is_hopeless: &'a dyn Fn() -> bool,
@@ -49,23 +49,23 @@ impl<'a> Budget<'a> {
         }
     }
 
-    pub fn spend(&self, work: Duration) {
+    pub(crate) fn spend(&self, work: Duration) {
         self.meter.add(work);
     }
-    pub fn left(&self) -> Duration {
+    pub(crate) fn left(&self) -> Duration {
         self.meter.left(self.total.get())
     }
     /// The same for the prover, which may finish a conjecture that the search has found in time.
-    pub fn left_for_proofs(&self) -> Duration {
+    pub(crate) fn left_for_proofs(&self) -> Duration {
         self.meter.left(self.total.get().saturating_add(OVERDRAFT))
     }
 
-    pub fn is_spent(&self) -> bool {
+    pub(crate) fn is_spent(&self) -> bool {
         self.left().is_zero()
     }
 
     /// Ends the inference if the caller knows that it cannot succeed.
-    pub fn ask_caller(&self) {
+    pub(crate) fn ask_caller(&self) {
         if !self.has_asked.replace(true) && (self.is_hopeless)() {
             self.total.set(Duration::ZERO);
         }
@@ -73,7 +73,7 @@ impl<'a> Budget<'a> {
 
     /// Whether a search may take another step. Its state is reported now and then. A fifth of the
     /// work is left to the prover.
-    pub fn goes_on(&self, state: impl FnOnce() -> String) -> bool {
+    pub(crate) fn goes_on(&self, state: impl FnOnce() -> String) -> bool {
         let work = self.meter.work();
         if work > self.reported.get() + REPORT_INTERVAL {
             self.reported.set(work);
@@ -86,7 +86,7 @@ impl<'a> Budget<'a> {
     }
 
     /// For a search that counts its own work.
-    pub fn account(&self) -> Account<'_> {
+    pub(crate) fn account(&self) -> Account<'_> {
         Account { budget: self, charged: Cell::new(0) }
     }
 }
@@ -99,7 +99,7 @@ pub(crate) struct Account<'a> {
 
 impl Account<'_> {
     /// As [`Budget::goes_on`], for a search that has done `work` propagations in all.
-    pub fn goes_on(&self, work: u64, state: impl FnOnce() -> String) -> bool {
+    pub(crate) fn goes_on(&self, work: u64, state: impl FnOnce() -> String) -> bool {
         let new = work.saturating_sub(self.charged.replace(work));
         self.budget.spend(Duration::from_nanos(new.saturating_mul(PROPAGATION_NANOS)));
         self.budget.goes_on(state)

@@ -42,7 +42,7 @@ pub(crate) struct Conjecture {
 
 impl Conjecture {
     /// Each clause with the rounds before which it is needed.
-    pub fn clauses(&self) -> BTreeMap<ClauseId, BTreeSet<usize>> {
+    pub(crate) fn clauses(&self) -> BTreeMap<ClauseId, BTreeSet<usize>> {
         let mut clauses: BTreeMap<ClauseId, BTreeSet<usize>> = BTreeMap::new();
         self.implied
             .iter()
@@ -51,7 +51,7 @@ impl Conjecture {
         clauses
     }
     /// The conditions that need some clause.
-    pub fn conditions(&self) -> BTreeSet<&str> {
+    pub(crate) fn conditions(&self) -> BTreeSet<&str> {
         self.implied
             .iter()
             .filter(|(_, items)| !items.is_empty())
@@ -71,7 +71,7 @@ pub(crate) struct Conjecturer<'a> {
 }
 
 impl<'a> Conjecturer<'a> {
-    pub fn new(system: &'a System, budget: &'a Budget<'a>) -> Self {
+    pub(crate) fn new(system: &'a System, budget: &'a Budget<'a>) -> Self {
         let search = Search::new(system);
         let is_liveness = |goal: &OpenGoal| goal.condition.kind == ConditionKind::Liveness;
         let Pass { work, levels, .. } = *system.pass;
@@ -113,12 +113,12 @@ impl<'a> Conjecturer<'a> {
         }
     }
 
-    pub fn literals(&self, clause: ClauseId) -> &[Literal] {
+    pub(crate) fn literals(&self, clause: ClauseId) -> &[Literal] {
         &self.search.clauses()[clause]
     }
 
     /// The first conjecture, if little work finds one for all requirements.
-    pub fn glance(&mut self) -> Option<Conjecture> {
+    pub(crate) fn glance(&mut self) -> Option<Conjecture> {
         self.limit = self.search.work() + GLANCE_WORK;
         let conjecture = self.conjecture();
         self.limit = u64::MAX;
@@ -126,7 +126,7 @@ impl<'a> Conjecturer<'a> {
     }
 
     /// Searches, or goes on after the search was told something new.
-    pub fn conjecture(&mut self) -> Conjecture {
+    pub(crate) fn conjecture(&mut self) -> Conjecture {
         // Building the small systems is work too, even if none is left to ask.
         self.account.goes_on(self.search.work(), || "building small systems".into());
 
@@ -187,7 +187,7 @@ impl<'a> Conjecturer<'a> {
     }
 
     /// The clauses so far that are inductive by themselves.
-    pub fn inductive(&mut self) -> Conjecture {
+    pub(crate) fn inductive(&mut self) -> Conjecture {
         // This may use the part of the budget that the searches leave.
         let limit = self.search.work() + INDUCTIVE_WORK;
         let items = self.search.inductive(&|search| search.work() < limit);
@@ -196,7 +196,7 @@ impl<'a> Conjecturer<'a> {
 
     /// Learns that a counterexample has `n` processes. Returns whether the search did not look at
     /// such systems so far.
-    pub fn enlarge(&mut self, n: u32) -> bool {
+    pub(crate) fn enlarge(&mut self, n: u32) -> bool {
         let n = i64::from(n);
         let longest = if self.system.dimensions.has_keys() && n <= 3 {
             3
@@ -207,7 +207,7 @@ impl<'a> Conjecturer<'a> {
     }
 
     /// Bans the dearest clause from which a condition follows. Returns whether there is one.
-    pub fn ban_support(&mut self, condition: &str) -> bool {
+    pub(crate) fn ban_support(&mut self, condition: &str) -> bool {
         let number =
             self.system.open.goals.iter().position(|goal| goal.condition.name == condition);
         number
@@ -218,7 +218,7 @@ impl<'a> Conjecturer<'a> {
 
     /// The requirements, apart from those about liveness, that a conjecture does not imply. `None`
     /// stands for definedness.
-    pub fn lacking(&self, conjecture: &Conjecture) -> BTreeSet<Option<String>> {
+    pub(crate) fn lacking(&self, conjecture: &Conjecture) -> BTreeSet<Option<String>> {
         let is_implied = |goal: &OpenGoal| {
             conjecture.implied.iter().any(|(names, _)| names.contains(&goal.condition.name))
         };

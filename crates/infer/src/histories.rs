@@ -30,7 +30,7 @@ pub(crate) struct History {
 
 impl History {
     /// Those that `#[sent]` can name.
-    pub fn all(algorithm: &Algorithm) -> Vec<History> {
+    pub(crate) fn all(algorithm: &Algorithm) -> Vec<History> {
         let Some(extension) = Extension::of(algorithm) else { return vec![] };
 
         let mut all: Vec<History> = vec![];
@@ -60,17 +60,17 @@ impl History {
     }
 
     /// The set of a process.
-    pub fn of(&self, process: &Term) -> Term {
+    pub(crate) fn of(&self, process: &Term) -> Term {
         state(process).field(&self.field)
     }
 
     /// That i has sent the message in the variable to j.
-    pub fn guard(&self) -> Term {
+    pub(crate) fn guard(&self) -> Term {
         self.of(&I).method("contains", &[&pair(&J, &self.variable.get("clone")).reference()])
     }
 
     /// Makes a function read the hidden field. Returns whether it uses that.
-    pub fn resolve(&self, spec: &mut SpecText) -> bool {
+    pub(crate) fn resolve(&self, spec: &mut SpecText) -> bool {
         let (Some(hidden), Ok(body)) = (&self.hidden, &mut spec.function.body) else {
             return false;
         };

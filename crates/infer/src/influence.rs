@@ -18,7 +18,7 @@ pub(crate) struct Influence {
 }
 
 impl Influence {
-    pub fn of(open: &Open) -> Influence {
+    pub(crate) fn of(open: &Open) -> Influence {
         let terms = &open.terms;
         let mut rounds = vec![];
         for round in &open.rounds {
@@ -48,7 +48,7 @@ impl Influence {
     }
 
     /// For each atom, whether it reads a part of the state that has no influence on the formulas.
-    pub fn unrelated(&self, terms: &Terms, round: usize, formulas: &[Term]) -> Vec<bool> {
+    pub(crate) fn unrelated(&self, terms: &Terms, round: usize, formulas: &[Term]) -> Vec<bool> {
         let mut related: BTreeSet<Fun> = terms.occurring(formulas).into_iter().collect();
         let mut pending: Vec<Fun> = related.iter().copied().collect();
         while let Some(symbol) = pending.pop() {

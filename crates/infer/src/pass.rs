@@ -70,7 +70,7 @@ pub(crate) struct Level {
 impl Level {
     /// In the order in which they are tried. A proof without counts is the easiest to read and to
     /// complete.
-    pub const ALL: [Level; 5] = [
+    pub(crate) const ALL: [Level; 5] = [
         Level { tier: Tier::Core, has_counts: false },
         Level { tier: Tier::Core, has_counts: true },
         Level { tier: Tier::Inputs, has_counts: false },

@@ -25,7 +25,7 @@ pub(crate) struct Literal {
 pub(crate) struct Row(Box<[u64]>);
 
 impl Row {
-    pub fn new(values: impl ExactSizeIterator<Item = bool>) -> Row {
+    pub(crate) fn new(values: impl ExactSizeIterator<Item = bool>) -> Row {
         let mut words = vec![0; values.len().div_ceil(64)];
         for (atom, value) in values.enumerate() {
             words[atom / 64] |= u64::from(value) << (atom % 64);
@@ -35,7 +35,7 @@ impl Row {
     fn has(&self, atom: usize) -> bool {
         self.0[atom / 64] >> (atom % 64) & 1 == 1
     }
-    pub fn violates(&self, clause: &[Literal]) -> bool {
+    pub(crate) fn violates(&self, clause: &[Literal]) -> bool {
         clause.iter().all(|literal| self.has(literal.atom) != literal.positive)
     }
 }
@@ -49,12 +49,12 @@ pub(crate) struct Allowed {
 
 impl Allowed {
     /// Returns how many rows are new.
-    pub fn extend(&mut self, rows: Vec<Row>) -> usize {
+    pub(crate) fn extend(&mut self, rows: Vec<Row>) -> usize {
         let before = self.rows.len();
         self.rows.extend(rows.into_iter().filter(|row| self.known.insert(row.clone())));
         self.rows.len() - before
     }
-    pub fn rows(&self) -> &[Row] {
+    pub(crate) fn rows(&self) -> &[Row] {
         &self.rows
     }
 }
@@ -72,7 +72,7 @@ pub(crate) enum Key {
 }
 
 impl Key {
-    pub fn message(self) -> Option<usize> {
+    pub(crate) fn message(self) -> Option<usize> {
         if let Key::Message(round) = self { Some(round) } else { None }
     }
 
@@ -105,12 +105,12 @@ pub(crate) struct Grammar {
 
 impl Grammar {
     /// `None` if the clause does not belong to the grammar.
-    pub fn cost(&self, clause: &[Literal]) -> Option<u32> {
+    pub(crate) fn cost(&self, clause: &[Literal]) -> Option<u32> {
         let costs = clause.iter().map(|it| self.costs[it.atom][usize::from(it.positive)]);
         if self.is_banned(clause) { None } else { costs.sum() }
     }
     /// The same clauses, with a higher cost for the marked atoms.
-    pub fn with_surcharge(&self, marked: &[bool], surcharge: u32) -> Grammar {
+    pub(crate) fn with_surcharge(&self, marked: &[bool], surcharge: u32) -> Grammar {
         let mut grammar = self.clone();
         for (costs, _) in grammar.costs.iter_mut().zip(marked).filter(|(_, is_marked)| **is_marked)
         {
@@ -119,12 +119,12 @@ impl Grammar {
         grammar
     }
     /// Whether it has every clause of `other`, apart from bans.
-    pub fn includes(&self, other: &Grammar) -> bool {
+    pub(crate) fn includes(&self, other: &Grammar) -> bool {
         let mut costs = self.costs.iter().flatten().zip(other.costs.iter().flatten());
         self.max_literals >= other.max_literals
             && costs.all(|(own, other)| own.is_some() || other.is_none())
     }
-    pub fn is_banned(&self, clause: &[Literal]) -> bool {
+    pub(crate) fn is_banned(&self, clause: &[Literal]) -> bool {
         let is_exempt = |banned: &[Literal]| {
             self.exempt.iter().any(|literal| clause.contains(literal) && !banned.contains(literal))
         };
@@ -135,7 +135,7 @@ impl Grammar {
 
     /// The cheapest clause below the cost `bound` that one of `rows` violates and no allowed row
     /// does. Adds its branches to `work`.
-    pub fn separate(
+    pub(crate) fn separate(
         &self,
         rows: &[Row],
         allowed: &Allowed,

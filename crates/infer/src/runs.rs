@@ -124,7 +124,7 @@ pub(crate) struct Runs {
 
 impl Runs {
     /// No runs and no atoms yet. `key` is the sort of the variable k.
-    pub fn new(algorithm: &Algorithm, scale: Scale, key: Option<Sort>) -> Option<Runs> {
+    pub(crate) fn new(algorithm: &Algorithm, scale: Scale, key: Option<Sort>) -> Option<Runs> {
         let typed = Typed::new(&scale.apply(algorithm.clone())).ok()?;
         let program = program(&typed, &typed.source)?;
         let points = typed.rounds.iter().map(|_| vec![]).collect();
@@ -133,7 +133,7 @@ impl Runs {
     }
 
     /// Replaces the atoms. They and `algorithm` have the real constants.
-    pub fn load(
+    pub(crate) fn load(
         &mut self,
         algorithm: &Algorithm,
         terms: &[&Term],
@@ -150,7 +150,7 @@ impl Runs {
     }
 
     /// Whether the constraints admit `n` processes.
-    pub fn exist(&self, n: i64) -> bool {
+    pub(crate) fn exist(&self, n: i64) -> bool {
         let mut has_start = false;
         random_runs(&self.typed, n as usize, &mut |_| {
             has_start = true;
@@ -160,12 +160,12 @@ impl Runs {
     }
 
     /// The work so far, in propagations.
-    pub fn work(&self) -> u64 {
+    pub(crate) fn work(&self) -> u64 {
         self.work
     }
 
     /// About `count` rows from all runs.
-    pub fn sample(&mut self, round: usize, count: usize) -> Vec<Row> {
+    pub(crate) fn sample(&mut self, round: usize, count: usize) -> Vec<Row> {
         self.spread(round, count).map(|point| self.row(round, point)).collect()
     }
 
@@ -175,7 +175,7 @@ impl Runs {
     }
 
     /// The first and the last row that violate a clause before a round.
-    pub fn refute(&mut self, round: usize, clause: &[Literal]) -> Vec<Row> {
+    pub(crate) fn refute(&mut self, round: usize, clause: &[Literal]) -> Vec<Row> {
         let mut clause = clause.to_vec();
         clause.sort_by_key(|literal| self.probes[literal.atom].variables.count_ones());
 
@@ -191,7 +191,7 @@ impl Runs {
     }
 
     /// Before how many rounds an atom holds at one of about `count` points from all runs.
-    pub fn rounds_with(&mut self, atom: usize, count: usize) -> usize {
+    pub(crate) fn rounds_with(&mut self, atom: usize, count: usize) -> usize {
         let rounds = 0..self.points.len();
         let has_atom = |round: &usize| {
             self.spread(*round, count).any(|point| self.recall(atom, *round, point))
@@ -200,7 +200,7 @@ impl Runs {
     }
 
     /// The properties of one state that some run violates.
-    pub fn violated(&mut self) -> Vec<String> {
+    pub(crate) fn violated(&mut self) -> Vec<String> {
         let mut names = vec![];
         for spec in &self.program.typed().specs[..self.typed.specs.len()] {
             if (&spec.kind, spec.speaks) == (&SpecKind::Property, Speaks::State)
@@ -218,7 +218,7 @@ impl Runs {
     }
 
     /// The run that violates a property which [`Runs::violated`] has named, up to that state.
-    pub fn violation(&self, name: &str) -> Option<Violation> {
+    pub(crate) fn violation(&self, name: &str) -> Option<Violation> {
         let spec = self.typed.specs.iter().position(|spec| spec.name == name)?;
         let fails =
             |state: &SystemData| self.program.holds(spec, Subject::State(state)) == Ok(false);
@@ -238,7 +238,7 @@ impl Runs {
     }
 
     /// Adds runs with `n` processes.
-    pub fn explore(&mut self, n: i64, share: Share) {
+    pub(crate) fn explore(&mut self, n: i64, share: Share) {
         let typed = &*self.typed.clone();
         let n = n as usize;
         let share = share as usize;

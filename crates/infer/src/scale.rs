@@ -21,7 +21,7 @@ pub(crate) struct Scale(BTreeMap<u64, u64>);
 
 impl Scale {
     /// `None` if the constants are small already, or too many.
-    pub fn down(algorithm: &Algorithm) -> Option<Scale> {
+    pub(crate) fn down(algorithm: &Algorithm) -> Option<Scale> {
         let mut literals = BTreeSet::new();
         for body in folded(algorithm).all_functions().flat_map(|function| &function.body) {
             body.walk(&mut |e| {
@@ -63,11 +63,11 @@ impl Scale {
         Scale(scale)
     }
 
-    pub fn is_real(&self) -> bool {
+    pub(crate) fn is_real(&self) -> bool {
         self.0.iter().all(|(literal, small)| literal == small)
     }
 
-    pub fn apply(&self, algorithm: Algorithm) -> Algorithm {
+    pub(crate) fn apply(&self, algorithm: Algorithm) -> Algorithm {
         if self.is_real() {
             return algorithm;
         }

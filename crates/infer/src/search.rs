@@ -112,7 +112,7 @@ pub(crate) struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    pub fn new(system: &'a System) -> Search<'a> {
+    pub(crate) fn new(system: &'a System) -> Search<'a> {
         let allowed = vec![Allowed::default(); system.open.rounds.len()];
         let grammar = system.grammar(Tier::Core, &[], |_| true);
         let (banned, clauses, checked, supports, counting, established) = Default::default();
@@ -173,7 +173,7 @@ impl<'a> Search<'a> {
     }
 
     /// The work so far, in propagations of the solver.
-    pub fn work(&self) -> u64 {
+    pub(crate) fn work(&self) -> u64 {
         let runs = match &self.source {
             Source::Runs(runs) => runs.iter().map(Runs::work).sum(),
             Source::Walks(_) => 0,
@@ -182,21 +182,21 @@ impl<'a> Search<'a> {
             + self.work
             + self.instances.iter().map(Instance::work).sum::<u64>()
     }
-    pub fn revisions(&self) -> u64 {
+    pub(crate) fn revisions(&self) -> u64 {
         self.revisions
     }
-    pub fn sizes(&self) -> impl Iterator<Item = Size> {
+    pub(crate) fn sizes(&self) -> impl Iterator<Item = Size> {
         self.instances.iter().map(|instance| instance.size)
     }
-    pub fn clauses(&self) -> &[Vec<Literal>] {
+    pub(crate) fn clauses(&self) -> &[Vec<Literal>] {
         &self.clauses
     }
-    pub fn sampled_rows(&self) -> usize {
+    pub(crate) fn sampled_rows(&self) -> usize {
         self.sampled.iter().map(|allowed| allowed.rows().len()).sum()
     }
 
     /// Adds a size to the small systems. Returns whether it is new, and not too large.
-    pub fn add_size(&mut self, size: Size) -> bool {
+    pub(crate) fn add_size(&mut self, size: Size) -> bool {
         let is_new = self.sizes().all(|known| known != size);
         let instance = is_new.then(|| self.system.instance(size, &self.instances)).flatten();
         let is_added = instance.is_some();
@@ -205,14 +205,14 @@ impl<'a> Search<'a> {
         is_added
     }
     /// From now on, conditions assume all progress predicates but these.
-    pub fn omit(&mut self, predicates: BTreeSet<String>) {
+    pub(crate) fn omit(&mut self, predicates: BTreeSet<String>) {
         self.supports.retain(|(goal, _), _| !matches!(goal, Goal::Condition(_)));
         self.omitted = predicates;
     }
     /// Excludes a clause, and all that contain it. The same clause for the processes that have not
     /// halted is offered instead: these take part in every round, which makes it much easier to
     /// prove.
-    pub fn ban(&mut self, clause: ClauseId) {
+    pub(crate) fn ban(&mut self, clause: ClauseId) {
         let mut weaker = self.clauses[clause].clone();
         let is_about = |process| {
             weaker.iter().any(|literal| self.system.atoms[literal.atom].term.mentions(process))
@@ -231,7 +231,7 @@ impl<'a> Search<'a> {
         self.use_level(self.level);
     }
     /// Whether every clause of the level `narrow` is also one of `wide`.
-    pub fn includes(&self, wide: Level, narrow: Level) -> bool {
+    pub(crate) fn includes(&self, wide: Level, narrow: Level) -> bool {
         self.grammar(wide).includes(&self.grammar(narrow))
     }
     fn grammar(&self, level: Level) -> Grammar {
@@ -247,7 +247,7 @@ impl<'a> Search<'a> {
     }
 
     /// Finds clauses of a level that are inductive and imply a condition, in all small systems.
-    pub fn prove(
+    pub(crate) fn prove(
         &mut self,
         condition: usize,
         level: Level,

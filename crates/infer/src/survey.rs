@@ -34,7 +34,7 @@ pub(crate) struct Survey {
 impl Survey {
     /// Takes runs with three processes, or with as many as give each role two. `None` if there are
     /// no runs.
-    pub fn new(algorithm: &Algorithm, scale: Scale, key: Option<Sort>) -> Option<Survey> {
+    pub(crate) fn new(algorithm: &Algorithm, scale: Scale, key: Option<Sort>) -> Option<Survey> {
         let mut runs = Runs::new(algorithm, scale.clone(), key.clone())?;
         let admitted = Vec::from_iter((1..=MAX_PROCESSES).filter(|n| runs.exist(*n)));
         let contended = role_sizes(algorithm, &[]).contended().max(3) as i64;
@@ -44,45 +44,45 @@ impl Survey {
         Some(Survey { algorithm: algorithm.clone(), scale, key, admitted, usual, runs })
     }
 
-    pub fn scale(&self) -> &Scale {
+    pub(crate) fn scale(&self) -> &Scale {
         &self.scale
     }
 
     /// The sizes up to that of the first runs, and the larger ones.
-    pub fn sizes(&self) -> (&[i64], &[i64]) {
+    pub(crate) fn sizes(&self) -> (&[i64], &[i64]) {
         self.admitted.split_at(self.usual + 1)
     }
 
     /// The work so far, in propagations.
-    pub fn work(&self) -> u64 {
+    pub(crate) fn work(&self) -> u64 {
         self.runs.work()
     }
 
     /// The properties of one state that a run violates.
-    pub fn violated(&mut self) -> Vec<String> {
+    pub(crate) fn violated(&mut self) -> Vec<String> {
         self.runs.violated()
     }
 
     /// The run that violates one of them.
-    pub fn violation(&self, name: &str) -> Option<heardof_check::Violation> {
+    pub(crate) fn violation(&self, name: &str) -> Option<heardof_check::Violation> {
         self.runs.violation(name)
     }
 
     /// For each condition, whether it holds somewhere in some run, or cannot be evaluated.
-    pub fn occur(&mut self, conditions: &[Term]) -> Vec<bool> {
+    pub(crate) fn occur(&mut self, conditions: &[Term]) -> Vec<bool> {
         let rounds = self.rounds_with(conditions, usize::MAX).into_iter();
         rounds.map(|count| count != Some(0)).collect()
     }
 
     /// For each condition, whether it holds everywhere before some round.
-    pub fn are_laws(&mut self, conditions: &[Term]) -> Vec<bool> {
+    pub(crate) fn are_laws(&mut self, conditions: &[Term]) -> Vec<bool> {
         let negations = Vec::from_iter(conditions.iter().map(|it| Node::Not.of(&[it])));
         let rounds = self.rounds_with(&negations, LAW_POINTS).into_iter();
         rounds.map(|count| count.is_some_and(|it| it < self.algorithm.rounds.len())).collect()
     }
 
     /// For each condition, the dimension of the number that it compares with [`MARKER`].
-    pub fn dimensions(&self, conditions: &[Term]) -> Vec<Option<Dimension>> {
+    pub(crate) fn dimensions(&self, conditions: &[Term]) -> Vec<Option<Dimension>> {
         let mut found = vec![None; conditions.len()];
         let (positions, functions) = self.well_typed(conditions);
         let scaled = self.scale.apply(self.algorithm.clone());
@@ -100,7 +100,7 @@ impl Survey {
 
     /// All runs for a search with these atoms. They include larger sizes, because many clauses
     /// hold only for want of another process.
-    pub fn into_runs(
+    pub(crate) fn into_runs(
         mut self,
         terms: &[&Term],
         atoms: &[SpecText],

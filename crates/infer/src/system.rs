@@ -66,7 +66,7 @@ pub(crate) struct System {
 impl System {
     /// # Errors
     /// Why the algorithm has no formulas.
-    pub fn new(
+    pub(crate) fn new(
         algorithm: &Algorithm,
         scope: Scope<'_>,
         budget: &Budget<'_>,
@@ -156,7 +156,7 @@ impl System {
     }
 
     /// The system for a pass with long runs, which may need the solver for its numbers.
-    pub fn surveyed(
+    pub(crate) fn surveyed(
         algorithm: &Algorithm,
         scope: Scope<'_>,
         survey: Survey,
@@ -179,7 +179,7 @@ impl System {
 
     /// Whether it has what only the atoms of the pass for designs describe well: late messages,
     /// large constants, a summarised loop, or a claim that some collection has an entry.
-    pub fn suggests_design(&self) -> bool {
+    pub(crate) fn suggests_design(&self) -> bool {
         let terms = &self.open.terms;
         let conditions = || self.open.goals.iter().map(|goal| &goal.condition);
         let claims_entry = |term| match terms.node(term) {
@@ -201,12 +201,12 @@ impl System {
     }
 
     /// The long runs, if it has a survey. Only the first call gets them.
-    pub fn take_runs(&self) -> Option<Vec<Runs>> {
+    pub(crate) fn take_runs(&self) -> Option<Vec<Runs>> {
         self.runs.as_ref().map(RefCell::take)
     }
 
     /// The work for the small systems that were too large, in propagations.
-    pub fn wasted(&self) -> u64 {
+    pub(crate) fn wasted(&self) -> u64 {
         self.wasted.get()
     }
 
@@ -238,7 +238,7 @@ impl System {
 
     /// The small systems. There are none if all that have an initial state are too large, because
     /// every clause would hold in the others.
-    pub fn instances(&self) -> Vec<Instance<'_>> {
+    pub(crate) fn instances(&self) -> Vec<Instance<'_>> {
         let mut instances = match self.pass.sizes {
             Sizes::Surveyed => self.surveyed_instances(),
             Sizes::UpTo(largest) => self.usual_instances(largest),
@@ -286,7 +286,7 @@ impl System {
     }
 
     /// `None` if it is too large, or the `others` have used up the memory.
-    pub fn instance(&self, size: Size, others: &[Instance<'_>]) -> Option<Instance<'_>> {
+    pub(crate) fn instance(&self, size: Size, others: &[Instance<'_>]) -> Option<Instance<'_>> {
         let has_room = others.iter().map(Instance::nodes).sum::<usize>() < MAX_NODES;
         let mut too_large = self.too_large.borrow_mut();
         if !has_room || too_large.iter().any(|it| it.n <= size.n && it.longest <= size.longest) {
@@ -301,13 +301,13 @@ impl System {
     }
 
     /// Whether a clause limits a number of values.
-    pub fn counts_values(&self, clause: &[Literal]) -> bool {
+    pub(crate) fn counts_values(&self, clause: &[Literal]) -> bool {
         let mut formulas = clause.iter().filter_map(|literal| self.open.atoms[literal.atom]);
         formulas.any(|formula| counts_values(&self.open.terms, formula.after[0]))
     }
 
     /// The clauses of the literals that a tier has and that pass a test.
-    pub fn grammar(
+    pub(crate) fn grammar(
         &self,
         tier: Tier,
         banned: &[Vec<Literal>],

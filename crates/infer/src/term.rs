@@ -66,40 +66,40 @@ pub(crate) enum Node {
 }
 
 impl Node {
-    pub fn of(self, parts: &[&Term]) -> Term {
+    pub(crate) fn of(self, parts: &[&Term]) -> Term {
         Term::Compound(Rc::new((self, parts.iter().map(|it| (*it).clone()).collect())))
     }
 }
 
 impl Term {
     /// `None` for a variable.
-    pub fn node(&self) -> Option<(&Node, &[Term])> {
+    pub(crate) fn node(&self) -> Option<(&Node, &[Term])> {
         if let Term::Compound(it) = self { Some((&it.0, &it.1)) } else { None }
     }
-    pub fn parts(&self) -> &[Term] {
+    pub(crate) fn parts(&self) -> &[Term] {
         self.node().map_or(&[], |(_, parts)| parts)
     }
     /// The receiver and the arguments, if it calls this method.
-    pub fn call_of(&self, method: &str) -> Option<&[Term]> {
+    pub(crate) fn call_of(&self, method: &str) -> Option<&[Term]> {
         matches!(self.node()?.0, Node::Method(name) if name == method).then(|| self.parts())
     }
     /// The name of the field, if it is one.
-    pub fn field_name(&self) -> Option<&str> {
+    pub(crate) fn field_name(&self) -> Option<&str> {
         if let Node::Field(name) = self.node()?.0 { Some(name) } else { None }
     }
-    pub fn is(&self, node: &Node) -> bool {
+    pub(crate) fn is(&self, node: &Node) -> bool {
         self.node().is_some_and(|(own, _)| own == node)
     }
 
     /// How many of its subterms pass a test, itself included.
-    pub fn count(&self, test: &dyn Fn(&Term) -> bool) -> usize {
+    pub(crate) fn count(&self, test: &dyn Fn(&Term) -> bool) -> usize {
         usize::from(test(self)) + self.parts().iter().map(|it| it.count(test)).sum::<usize>()
     }
-    pub fn mentions(&self, part: &Term) -> bool {
+    pub(crate) fn mentions(&self, part: &Term) -> bool {
         self == part || self.parts().iter().any(|it| it.mentions(part))
     }
     /// Also replaces a variable where a closure binds it.
-    pub fn replace(&self, from: &Term, to: &Term) -> Term {
+    pub(crate) fn replace(&self, from: &Term, to: &Term) -> Term {
         match self.node() {
             _ if self == from => to.clone(),
             Some((node, parts)) if self.mentions(from) => {
@@ -110,51 +110,51 @@ impl Term {
         }
     }
 
-    pub fn field(&self, name: &str) -> Term {
+    pub(crate) fn field(&self, name: &str) -> Term {
         Node::Field(name.into()).of(&[self])
     }
-    pub fn method(&self, name: &str, arguments: &[&Term]) -> Term {
+    pub(crate) fn method(&self, name: &str, arguments: &[&Term]) -> Term {
         Node::Method(name.into()).of(&[&[self], arguments].concat())
     }
     /// `self.name()`.
-    pub fn get(&self, name: &str) -> Term {
+    pub(crate) fn get(&self, name: &str) -> Term {
         self.method(name, &[])
     }
     /// `self.name(|pattern| body)`.
-    pub fn with(&self, name: &str, pattern: &Term, body: &Term) -> Term {
+    pub(crate) fn with(&self, name: &str, pattern: &Term, body: &Term) -> Term {
         self.method(name, &[&Node::Closure.of(&[pattern, body])])
     }
-    pub fn op(&self, op: Op, other: &Term) -> Term {
+    pub(crate) fn op(&self, op: Op, other: &Term) -> Term {
         Node::Op(op).of(&[self, other])
     }
-    pub fn and(&self, other: &Term) -> Term {
+    pub(crate) fn and(&self, other: &Term) -> Term {
         self.op(Op::And, other)
     }
-    pub fn or(&self, other: &Term) -> Term {
+    pub(crate) fn or(&self, other: &Term) -> Term {
         self.op(Op::Or, other)
     }
-    pub fn equals(&self, other: &Term) -> Term {
+    pub(crate) fn equals(&self, other: &Term) -> Term {
         self.op(Op::Eq, other)
     }
-    pub fn at_most(&self, other: &Term) -> Term {
+    pub(crate) fn at_most(&self, other: &Term) -> Term {
         self.op(Op::Le, other)
     }
-    pub fn plus(&self, other: &Term) -> Term {
+    pub(crate) fn plus(&self, other: &Term) -> Term {
         self.op(Op::Add, other)
     }
     /// `factor * self`, without a factor of 1.
-    pub fn times(&self, factor: &Term) -> Term {
+    pub(crate) fn times(&self, factor: &Term) -> Term {
         if *factor == number(1) { self.clone() } else { factor.op(Op::Mul, self) }
     }
-    pub fn reference(&self) -> Term {
+    pub(crate) fn reference(&self) -> Term {
         Node::Reference.of(&[self])
     }
-    pub fn dereference(&self) -> Term {
+    pub(crate) fn dereference(&self) -> Term {
         Node::Dereference.of(&[self])
     }
 
     /// The opposite condition, as a person would write it.
-    pub fn negated(&self) -> Term {
+    pub(crate) fn negated(&self) -> Term {
         match self.node() {
             Some((Node::Not, [inner])) => inner.clone(),
             Some((Node::Op(Op::Eq), [a, b])) => a.op(Op::Ne, b),

@@ -1,5 +1,7 @@
 //! An algorithm compiles and runs without the tools.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 extern crate heardof_language as heardof;
 
 #[path = "../../../algorithms/src/one_third_rule.rs"]

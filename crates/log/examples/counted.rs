@@ -4,6 +4,8 @@
 //! `counted DIRECTORY slots bytes 512 20 60` sends 20 windows of 512 commands as a warm-up, and 60
 //! between two calls of [`mark`]. It prints the bytes that were written for those.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 #[path = "harness/state.rs"]
 mod harness;
 #[path = "harness/payload.rs"]

@@ -1,6 +1,8 @@
 //! A bare replica for the [benchmark](harness): its clients are served in its own loop. SIGTERM
 //! ends it. It encodes structured commands with MessagePack.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod harness;
 
 use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER, Operation};

@@ -5,6 +5,8 @@
 //! With `--stable-log` the catalogue's `stable_log` orders the commands. With `--threads` the clients
 //! are served as in `peer_runtime.rs`, without tasks.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 #[path = "harness/buffer.rs"]
 mod buffer;
 #[path = "harness/drive.rs"]

@@ -79,7 +79,7 @@ pub fn put_command(out: &mut Vec<u8>, session: u32, number: u32, bytes: &[u8]) {
 pub(crate) const ORIGIN_LENGTH: usize = 12;
 
 /// Appends a record that names the origin of the following commands.
-pub fn put_origin(out: &mut Vec<u8>, origin: u64) {
+pub(crate) fn put_origin(out: &mut Vec<u8>, origin: u64) {
     out.extend_from_slice(&ORIGIN.to_le_bytes());
     out.extend_from_slice(&origin.to_le_bytes());
 }

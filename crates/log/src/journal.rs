@@ -52,7 +52,7 @@ const MUCH: usize = 1 << 20;
 
 /// The writer of a journal.
 #[derive(Debug)]
-pub struct Journal {
+pub(crate) struct Journal {
     log: Log,
     /// The instances that wait for the next write.
     waits: Vec<(InstanceId, u64)>,
@@ -85,7 +85,7 @@ pub struct Journal {
 
 /// Bytes to write in one piece, and the instances that wait for them.
 #[derive(Debug)]
-pub struct Write {
+pub(crate) struct Write {
     /// The bytes.
     pub bytes: Vec<u8>,
     /// Instances, and the rounds that they enter.
@@ -100,7 +100,7 @@ pub struct Write {
 impl Write {
     /// Reports the write as durable, so the replica may lead further slots. Returns the instances
     /// that resume, and the rounds that they enter.
-    pub fn done<S: InnerMachine>(self, replica: &mut Replica<S>) -> Vec<(InstanceId, u64)> {
+    pub(crate) fn done<S: InnerMachine>(self, replica: &mut Replica<S>) -> Vec<(InstanceId, u64)> {
         replica.reserve(self.reserves);
         if self.epoch == replica.epoch() { self.waits } else { vec![] }
     }
@@ -242,7 +242,7 @@ impl Journal {
     }
 
     /// The next write, if one is due, for example because an instance waits for it.
-    pub fn write<S: InnerMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
+    pub(crate) fn write<S: InnerMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
         let urgent = !self.waits.is_empty()
             || self.has_new_rounds
             || self.size > MUCH

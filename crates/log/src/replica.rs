@@ -71,14 +71,14 @@ mod snapshots;
 mod voting;
 
 pub(crate) use advice::{Access, Advice};
-pub use answers::Answered;
-pub use forwarding::ForwardReason;
+pub(crate) use answers::Answered;
+pub(crate) use forwarding::ForwardReason;
 pub(crate) use log::Block;
 pub(crate) use own_storage::CommitTimer;
 pub(crate) use reads::{Barrier, RunEnd};
-pub use recovery::{Incarnations, Past, VOTES, Vote};
+pub(crate) use recovery::{Incarnations, Past, VOTES, Vote};
 pub(crate) use snapshots::HeadSplitter;
-pub use voting::Begun;
+pub(crate) use voting::Begun;
 
 use answers::Answers;
 use catch_up::CatchUp;
@@ -115,13 +115,13 @@ use std::sync::Arc;
 /// How many slots may be open at once.
 pub const WINDOW: u64 = 64;
 /// How many bytes of commands a slot takes at most.
-pub const MOST: usize = 56 * 1024;
+pub(crate) const MOST: usize = 56 * 1024;
 /// How many bytes of applied slots are kept at least for replicas that are behind.
-pub const RETAINED: usize = 64 << 20;
+pub(crate) const RETAINED: usize = 64 << 20;
 /// After so many time-outs without a decision a replica asks whether there was one.
-pub const QUIET: u64 = 20;
+pub(crate) const QUIET: u64 = 20;
 /// How many bytes of commands of other replicas wait at most. What does not fit is sent again.
-pub const FORWARDED: usize = 64 << 20;
+pub(crate) const FORWARDED: usize = 64 << 20;
 
 /// One replica of the log and of the state machine.
 pub struct Replica<S> {

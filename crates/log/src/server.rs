@@ -129,7 +129,7 @@ use heardof_node::lineage::SILENT;
 use std::time::Duration;
 
 /// What a server is made of, and what it returns when it ends.
-pub type Parts<S, F> = (Replica<S>, Option<Disk>, F);
+pub(crate) type Parts<S, F> = (Replica<S>, Option<Disk>, F);
 
 /// Why a server begins.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -150,7 +150,7 @@ pub(crate) enum Ending {
 }
 
 /// A replica with its clients.
-pub struct Server<S, F: Protocol> {
+pub(crate) struct Server<S, F: Protocol> {
     replica: Replica<S>,
     disk: Option<Disk>,
     protocol: F,

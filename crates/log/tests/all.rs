@@ -1,5 +1,7 @@
 //! The handle as a program uses it, with replicas in one process.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod backup;
 mod cluster;
 mod commands;

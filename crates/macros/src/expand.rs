@@ -18,18 +18,18 @@
 //! between. Functions that only the tools call are `#[inline]`, so that rustc generates their code
 //! only in a crate that uses them.
 
-pub mod data;
-pub mod derive;
+pub(crate) mod data;
+pub(crate) mod derive;
 mod members;
 mod module;
 mod names;
-pub mod native;
-pub mod problem;
-pub mod process;
-pub mod pure;
-pub mod round;
-pub mod spec;
-pub mod state;
+pub(crate) mod native;
+pub(crate) mod problem;
+pub(crate) mod process;
+pub(crate) mod pure;
+pub(crate) mod round;
+pub(crate) mod spec;
+pub(crate) mod state;
 
 use heardof_syntax::Errors;
 use heardof_syntax::items::Read;

@@ -12,7 +12,7 @@ use heardof_core::typed::Ty;
 
 /// Where a node stands, beside its names.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Role {
+pub(crate) enum Role {
     /// The body of the function.
     Body,
     /// Inside a message or the right side of an assignment, outside closures.
@@ -27,7 +27,7 @@ pub enum Role {
 
 /// A proposal.
 #[derive(Clone, Debug)]
-pub struct Change {
+pub(crate) struct Change {
     /// The operator's name: part of the id.
     pub operator: &'static str,
     /// What changes, short: the rest of the id.
@@ -41,7 +41,7 @@ pub struct Change {
 }
 
 /// Everything that the operators propose for one node, in a fixed order.
-pub fn propose(e: &Expr, role: Role, scope: &Scope<'_>) -> Vec<Change> {
+pub(crate) fn propose(e: &Expr, role: Role, scope: &Scope<'_>) -> Vec<Change> {
     let mut out = vec![];
     conditions::propose(e, role, scope, &mut out);
     mailbox::propose(e, scope, &mut out);

@@ -6,7 +6,7 @@ use heardof_core::typed::{Builtin, ContextOp, Derived, PanicOp, Resolution, Ty, 
 
 /// Which function is mutated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Part {
+pub(crate) enum Part {
     /// `init(input, ctx)`
     Init,
     /// `halted(self)`
@@ -24,7 +24,7 @@ pub enum Part {
 /// The function that is mutated and the names in scope at the node looked at.
 ///
 /// Queries take nodes of the original algorithm, not copies.
-pub struct Scope<'a> {
+pub(crate) struct Scope<'a> {
     /// The algorithm.
     pub algorithm: &'a Algorithm,
     resolution: &'a Resolution<'a>,
@@ -38,7 +38,7 @@ pub struct Scope<'a> {
 
 impl<'a> Scope<'a> {
     /// The scope at the start of a function.
-    pub fn new(
+    pub(crate) fn new(
         algorithm: &'a Algorithm,
         resolution: &'a Resolution<'a>,
         part: Part,
@@ -74,13 +74,13 @@ impl<'a> Scope<'a> {
     }
 
     /// Whether `e` is the state of the process.
-    pub fn is_process(&self, e: &Expr) -> bool {
+    pub(crate) fn is_process(&self, e: &Expr) -> bool {
         matches!(&e.unascribed().node, ExprNode::Var(name) if Some(name.as_str()) == self.process())
     }
 
     /// Whether the mailbox `e` is a parameter of the function, and not one that the function
     /// computed.
-    pub fn is_received(&self, e: &Expr) -> bool {
+    pub(crate) fn is_received(&self, e: &Expr) -> bool {
         let ExprNode::Var(name) = &e.unascribed().node else { return false };
         self.vars
             .iter()
@@ -89,53 +89,53 @@ impl<'a> Scope<'a> {
     }
 
     /// A call of `op` on the context, if there is one here.
-    pub fn context(&self, op: ContextOp) -> Option<Expr> {
+    pub(crate) fn context(&self, op: ContextOp) -> Option<Expr> {
         let (name, _) = self.visible().find(|(_, ty)| **ty == Ty::Context)?;
         Some(Expr::new(source::call(op, [variable(name)])))
     }
 
     /// The type of an expression.
-    pub fn ty(&self, e: &Expr) -> Option<&'a Ty> {
+    pub(crate) fn ty(&self, e: &Expr) -> Option<&'a Ty> {
         self.resolution.ty(e)
     }
 
     /// The sort of an expression that is a value.
-    pub fn sort(&self, e: &Expr) -> Option<Sort> {
+    pub(crate) fn sort(&self, e: &Expr) -> Option<Sort> {
         self.resolution.sort(self.ty(e)?)
     }
 
     /// The built-in operation that an expression calls.
-    pub fn builtin(&self, e: &Expr) -> Option<Builtin> {
+    pub(crate) fn builtin(&self, e: &Expr) -> Option<Builtin> {
         self.resolution.builtin(e.unascribed())
     }
 
     /// The derived operation that an expression calls.
-    pub fn derived(&self, e: &Expr) -> Option<Derived> {
+    pub(crate) fn derived(&self, e: &Expr) -> Option<Derived> {
         self.resolution.derived(e.unascribed())
     }
 
     /// Whether `e` calls a helper.
-    pub fn calls_helper(&self, e: &Expr) -> bool {
+    pub(crate) fn calls_helper(&self, e: &Expr) -> bool {
         self.resolution.helper(e).is_some()
     }
 
     /// Whether `e` is an `assert!`. It belongs to the specification.
-    pub fn is_assertion(&self, e: &Expr) -> bool {
+    pub(crate) fn is_assertion(&self, e: &Expr) -> bool {
         matches!(&e.node, ExprNode::If(_, _, otherwise) if self.builtin(otherwise) == Some(PanicOp::Assertion.into()))
     }
 
     /// The places that `e` itself assigns or changes.
-    pub fn assigned<'e>(&self, e: &'e Expr) -> Vec<&'e Expr> {
+    pub(crate) fn assigned<'e>(&self, e: &'e Expr) -> Vec<&'e Expr> {
         self.resolution.changed(e).into_iter().map(Expr::unascribed).collect()
     }
 
     /// Whether `e` is `Some(..)`.
-    pub fn is_some(&self, e: &Expr) -> bool {
+    pub(crate) fn is_some(&self, e: &Expr) -> bool {
         matches!((&e.unascribed().node, self.ty(e)), (ExprNode::Variant(_, fields), Some(Ty::Option(_))) if !fields.is_empty())
     }
 
     /// Brings the names of a pattern into scope.
-    pub fn bind(&mut self, pat: &'a Pat) {
+    pub(crate) fn bind(&mut self, pat: &'a Pat) {
         match pat {
             Pat::Wild | Pat::Nat(_) | Pat::Bool(_) => {}
             Pat::Bind(name) => self.vars.push(name),
@@ -153,7 +153,7 @@ impl<'a> Scope<'a> {
 
     /// Expressions of sort `wanted` that can be written here: variables, fields of the state,
     /// numbers and process ids of the context.
-    pub fn candidates(&self, wanted: &Sort) -> Vec<ExprNode> {
+    pub(crate) fn candidates(&self, wanted: &Sort) -> Vec<ExprNode> {
         let fits =
             self.visible().filter(|(_, ty)| self.resolution.sort(ty).as_ref() == Some(wanted));
         let mut found: Vec<ExprNode> = fits.map(|(name, _)| variable(name).node).collect();

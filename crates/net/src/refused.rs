@@ -21,10 +21,10 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 /// How many reasons are reported for each peer, and for all unknown senders together.
-pub const REASONS: usize = 8;
+pub(crate) const REASONS: usize = 8;
 
 /// How long a refused peer has to send its greeting, and the interval between hellos to it.
-pub const GREETING: Duration = Duration::from_secs(1);
+pub(crate) const GREETING: Duration = Duration::from_secs(1);
 
 /// How many characters of a text of another process are shown.
 const SHOWN: usize = 100;

@@ -49,23 +49,24 @@ use std::io::{self, ErrorKind, Write};
 use std::time::{Duration, Instant};
 
 /// How many bytes may wait for one peer. Further frames are dropped and counted.
-pub const OUTBOX_BYTES: usize = 8 * 1024 * 1024;
+pub(crate) const OUTBOX_BYTES: usize = 8 * 1024 * 1024;
 /// How many wait for one that has not answered its call yet.
 const FIRST_BYTES: usize = 64 * 1024;
 /// The shortest and the longest pause before a peer is called again; the first is also that after a
 /// failed accept.
-pub const BACK_OFF: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(200));
+pub(crate) const BACK_OFF: (Duration, Duration) =
+    (Duration::from_millis(5), Duration::from_millis(200));
 /// How long a connection may take to come about, to say hello, to complete a frame, and to accept
 /// something.
-pub const STALL: Duration = Duration::from_secs(1);
+pub(crate) const STALL: Duration = Duration::from_secs(1);
 /// A peer that has answered in a moment is thought to be out of reach when it is silent for so
 /// long.
-pub const LOST: Duration = Duration::from_millis(250);
+pub(crate) const LOST: Duration = Duration::from_millis(250);
 /// How many calls are answered at once, for each process of the cluster.
-pub const CONNECTIONS_PER_PEER: usize = 4;
+pub(crate) const CONNECTIONS_PER_PEER: usize = 4;
 /// How many bytes are read at once, and how often from one connection before others have their
 /// turn.
-pub const READ: (usize, usize) = (256 * 1024, 4);
+pub(crate) const READ: (usize, usize) = (256 * 1024, 4);
 
 /// How long a process that was called may take for its first frame. The time doubles with each
 /// such call in a row, up to the second value, because the process may only be slow.

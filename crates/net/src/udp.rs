@@ -13,7 +13,7 @@ use std::io;
 use std::net::SocketAddr;
 
 /// How many datagrams are taken in one turn; timers and others have their turn, too.
-pub const DATAGRAMS_PER_TURN: usize = 256;
+pub(crate) const DATAGRAMS_PER_TURN: usize = 256;
 /// The requested size of each socket buffer. A large message travels in bursts of 2 MB, and one lost
 /// datagram loses all of it.
 const SOCKET_BUFFER: usize = 4 << 20;

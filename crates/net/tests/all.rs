@@ -1,5 +1,7 @@
 //! The tests of the network that know it from outside.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod cluster_file;
 #[path = "../../../fuzz/src/cluster_files.rs"]
 mod cluster_files;

@@ -1,5 +1,7 @@
 //! The tests of the node that know it from outside.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod byzantine;
 #[path = "../examples/hostile/campaign.rs"]
 mod campaign;

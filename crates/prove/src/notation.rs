@@ -63,13 +63,11 @@ fn of_process(algorithm: &Algorithm, terms: &Terms, index: Term) -> Notation {
     };
     let constant = algorithm.functions.iter().find(is_process);
 
-    let mut notation = Notation::default();
-    notation.template = match constant {
+    let template = match constant {
         Some(constant) => constant.name.clone(),
         None => format!("Pid::new({})", terms.display(index)),
     };
-    notation.is_constant = true;
-    notation
+    Notation { template, is_constant: true, ..Notation::default() }
 }
 
 /// The body of a function that is a constant.

@@ -1,5 +1,7 @@
 //! The tests of the prover that know it from outside.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod chains;
 mod collections;
 mod conditions;

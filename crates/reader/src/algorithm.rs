@@ -17,7 +17,7 @@ const FORMS: &str = "write rounds in a tuple, a `Component` in `RoundsOf<..>` an
                      `CopiesOf<..>`, and join them: `Chain<(A,), RoundsOf<B>>`";
 
 /// The algorithms of a file. There are none if anything is wrong.
-pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
+pub(crate) fn all(world: &World<'_>, root: usize) -> Vec<Read> {
     let modules = world.in_file(root);
     let before = world.errors();
     modules.iter().for_each(|m| world.check_imports(*m));
@@ -72,10 +72,10 @@ pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
 
 /// Called with the specification and the state of an algorithm, before the `impl`s of its problems
 /// are looked up.
-pub type BeforeProblems<'a> = &'a dyn Fn(Id, Id);
+pub(crate) type BeforeProblems<'a> = &'a dyn Fn(Id, Id);
 
 /// The processes of a file, and those that its `cli!` names.
-pub struct Processes {
+pub(crate) struct Processes {
     found: Vec<Id>,
     /// The states in `cli!`, with their type arguments.
     named: Vec<(Id, Vec<Sort>)>,
@@ -83,7 +83,7 @@ pub struct Processes {
 
 impl Processes {
     /// Those of the file of the module `root`.
-    pub fn of(world: &World<'_>, root: usize) -> Processes {
+    pub(crate) fn of(world: &World<'_>, root: usize) -> Processes {
         let modules = world.in_file(root);
         let named: Vec<(Id, Vec<Sort>)> =
             modules.iter().flat_map(|m| programs(world, *m)).collect();
@@ -122,7 +122,7 @@ impl Processes {
     }
 
     /// The algorithms that have all their parts. The others are reported.
-    pub fn definitions<'w, 'l>(
+    pub(crate) fn definitions<'w, 'l>(
         &self,
         world: &'w World<'l>,
         before_problems: BeforeProblems<'_>,

@@ -30,7 +30,7 @@ enum Fault {
 }
 
 /// The text of a function of this module with resolved ascriptions and imports.
-pub fn resolved(world: &World<'_>, module: usize, function: &Lowered) -> String {
+pub(crate) fn resolved(world: &World<'_>, module: usize, function: &Lowered) -> String {
     if !function.text.starts_with("(fn ") {
         return function.text.clone();
     }
@@ -64,7 +64,7 @@ pub fn resolved(world: &World<'_>, module: usize, function: &Lowered) -> String 
 }
 
 /// Reports a written type that does not exist, or whose meaning the text cannot express.
-pub fn check(world: &World<'_>, module: usize, path: &Path) {
+pub(crate) fn check(world: &World<'_>, module: usize, path: &Path) {
     if world.resolve(module, path, Space::Type).is_none()
         && world.built_in_name(module, path).is_none()
     {

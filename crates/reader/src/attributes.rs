@@ -41,7 +41,7 @@ const DERIVES: [(&str, bool); 9] = [
 ];
 
 /// `did you mean ..?`, or what there is.
-pub fn meant(name: &str, known: &[&str], otherwise: &str) -> String {
+pub(crate) fn meant(name: &str, known: &[&str], otherwise: &str) -> String {
     match nearest(name, known.iter().copied()) {
         Some(near) => format!("did you mean `{near}`?"),
         None => otherwise.to_string(),
@@ -49,7 +49,7 @@ pub fn meant(name: &str, known: &[&str], otherwise: &str) -> String {
 }
 
 /// The attributes of an item.
-pub fn of(item: &mut Item) -> Option<&mut Vec<Attribute>> {
+pub(crate) fn of(item: &mut Item) -> Option<&mut Vec<Attribute>> {
     Some(match item {
         Item::Const(item) => &mut item.attrs,
         Item::Enum(item) => &mut item.attrs,
@@ -70,12 +70,12 @@ pub fn of(item: &mut Item) -> Option<&mut Vec<Attribute>> {
 }
 
 /// Whether this is an attribute that reads an item.
-pub fn is_reader(attr: &Attribute) -> bool {
+pub(crate) fn is_reader(attr: &Attribute) -> bool {
     READERS.iter().any(|reader| is(attr, reader))
 }
 
 /// Whether this is an attribute that reads an item, or a derive of `Data` or `State`.
-pub fn is_of_language(attr: &Attribute) -> bool {
+pub(crate) fn is_of_language(attr: &Attribute) -> bool {
     let is_ours = |path: &Path| ["Data", "State"].contains(&last_name(path).as_str());
     let derives = || attr.parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated);
     is_reader(attr)
@@ -83,7 +83,7 @@ pub fn is_of_language(attr: &Attribute) -> bool {
 }
 
 /// Takes the first attribute that reads an item: its path and its arguments.
-pub fn take(attrs: &mut Vec<Attribute>) -> Option<(Path, TokenStream)> {
+pub(crate) fn take(attrs: &mut Vec<Attribute>) -> Option<(Path, TokenStream)> {
     let k = attrs.iter().position(is_reader)?;
     let attr = attrs.remove(k);
     let path = attr.path().clone();
@@ -96,7 +96,7 @@ pub fn take(attrs: &mut Vec<Attribute>) -> Option<(Path, TokenStream)> {
 }
 
 /// Whether an algorithm means the same with and without this attribute.
-pub fn is_harmless(attr: &Attribute) -> bool {
+pub(crate) fn is_harmless(attr: &Attribute) -> bool {
     if attr.path().is_ident("derive") {
         let is_ours = |path: &Path| {
             path.segments.last().is_some_and(|last| {
@@ -150,7 +150,7 @@ fn known(attrs: &[Attribute], ours: &[&str], otherwise: &str, errors: &mut Error
 }
 
 /// Reports unknown attributes at the top of a file.
-pub fn of_file(attrs: &[Attribute], errors: &mut Errors) {
+pub(crate) fn of_file(attrs: &[Attribute], errors: &mut Errors) {
     for attr in attrs
         .iter()
         .filter(|attr| !is_inert(attr) && !OF_FILES.iter().any(|name| attr.path().is_ident(name)))
@@ -161,7 +161,7 @@ pub fn of_file(attrs: &[Attribute], errors: &mut Errors) {
 
 /// Reports unknown attributes on an item that no attribute of the language reads, and on its
 /// functions.
-pub fn check(item: &Item, errors: &mut Errors) {
+pub(crate) fn check(item: &Item, errors: &mut Errors) {
     let on_items = "the attributes are `#[process]`, `#[round]`, `#[spec]`, `#[problem]`, \
                     `#[pure]` and `#[native(\"why\")]`";
     let items = [&READERS[..], &["native"]].concat();
@@ -210,7 +210,7 @@ pub fn check(item: &Item, errors: &mut Errors) {
 }
 
 /// Reports unknown attributes on the fields and variants of a type.
-pub fn of_members(input: &DeriveInput, ours: Option<Ours>, errors: &mut Errors) {
+pub(crate) fn of_members(input: &DeriveInput, ours: Option<Ours>, errors: &mut Errors) {
     let of_state: &[&str] =
         if ours == Some(Ours::Data) { &[] } else { &["output", "ghost", "sent", "restarts"] };
     let mut fields = |fields: &syn::Fields, ours: &[&str]| {
@@ -240,7 +240,7 @@ pub fn of_members(input: &DeriveInput, ours: Option<Ours>, errors: &mut Errors) 
 
 /// The derives of the language.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Ours {
+pub(crate) enum Ours {
     /// `Data`
     Data,
     /// `State`, which has all of `Data`
@@ -248,12 +248,12 @@ pub enum Ours {
 }
 
 /// Whether `Data` implements the standard trait of this name.
-pub fn is_derived(name: &str) -> bool {
+pub(crate) fn is_derived(name: &str) -> bool {
     DERIVES.contains(&(name, true))
 }
 
 /// Whether a type derives the `Default` of the standard library.
-pub fn derives_default(input: &DeriveInput) -> bool {
+pub(crate) fn derives_default(input: &DeriveInput) -> bool {
     let derives = input.attrs.iter().filter(|attr| attr.path().is_ident("derive"));
     let mut paths = derives
         .filter_map(|attr| {
@@ -265,7 +265,7 @@ pub fn derives_default(input: &DeriveInput) -> bool {
 
 /// Which of ours a type derives, and by which path. Derives that are neither known nor `imported`,
 /// and those that `Data` writes too, are errors.
-pub fn derived(
+pub(crate) fn derived(
     input: &DeriveInput,
     imported: &BTreeSet<String>,
     errors: &mut Errors,
@@ -334,7 +334,7 @@ pub fn derived(
 }
 
 /// The types in `heardof::cli!(A<u64>, B);`.
-pub fn programs(mac: &Macro, errors: &mut Errors) -> Vec<syn::Type> {
+pub(crate) fn programs(mac: &Macro, errors: &mut Errors) -> Vec<syn::Type> {
     match mac.parse_body_with(Punctuated::<syn::Type, Token![,]>::parse_terminated) {
         Ok(types) => types.into_iter().collect(),
         Err(error) => {

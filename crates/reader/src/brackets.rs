@@ -24,7 +24,7 @@ struct Open {
 }
 
 /// Looks at every bracket outside of comments and literals.
-pub fn check(text: &str) -> Result<(), Diagnostic> {
+pub(crate) fn check(text: &str) -> Result<(), Diagnostic> {
     let mut scanner = Scanner { rest: text, line: 1, column: 1 };
     // `chain` counts the tokens of all open brackets, `tokens` those behind the last one.
     let (mut open, mut chain, mut tokens): (Vec<Open>, usize, usize) = (vec![], 0, 0);

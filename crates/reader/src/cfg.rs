@@ -11,7 +11,7 @@ use syn::{Attribute, Data, DeriveInput, Fields, Meta, Token};
 
 /// Expands `cfg_attr` and takes `cfg` off. Returns whether the code below these attributes is
 /// compiled.
-pub fn configure(attrs: &mut Vec<Attribute>, errors: &mut Errors) -> bool {
+pub(crate) fn configure(attrs: &mut Vec<Attribute>, errors: &mut Errors) -> bool {
     let mut pending: Vec<Attribute> = attrs.drain(..).rev().collect();
     let mut undecided = vec![];
     while let Some(attr) = pending.pop() {
@@ -58,7 +58,7 @@ pub fn configure(attrs: &mut Vec<Attribute>, errors: &mut Errors) -> bool {
 }
 
 /// Removes the fields and variants that are not compiled, as rustc does before it runs a derive.
-pub fn configure_members(input: &mut DeriveInput, errors: &mut Errors) {
+pub(crate) fn configure_members(input: &mut DeriveInput, errors: &mut Errors) {
     match &mut input.data {
         Data::Struct(data) => configure_fields(&mut data.fields, errors),
         Data::Enum(data) => {

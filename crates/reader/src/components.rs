@@ -17,14 +17,14 @@ use syn::{ImplItem, Path, Signature};
 
 /// An algorithm with its type arguments.
 #[derive(PartialEq)]
-pub struct Instance {
+pub(crate) struct Instance {
     pub process: Id,
     pub state: Id,
     pub args: Vec<Sort>,
 }
 
 /// The algorithms of the components, in the order of the phase.
-pub fn declared(outer: &Definition<'_, '_>) -> Option<Vec<Instance>> {
+pub(crate) fn declared(outer: &Definition<'_, '_>) -> Option<Vec<Instance>> {
     let mut found = vec![];
     for id in &outer.rounds {
         let entry = outer.world.entry(*id);
@@ -49,7 +49,7 @@ pub fn declared(outer: &Definition<'_, '_>) -> Option<Vec<Instance>> {
 }
 
 /// The algorithms whose `init` the process calls.
-pub fn called(outer: &Definition<'_, '_>) -> Option<Vec<Instance>> {
+pub(crate) fn called(outer: &Definition<'_, '_>) -> Option<Vec<Instance>> {
     let world = outer.world;
     let module = outer.process.0;
     let mut found = vec![];
@@ -67,7 +67,7 @@ pub fn called(outer: &Definition<'_, '_>) -> Option<Vec<Instance>> {
 }
 
 /// Reports the direct calls that rustc may resolve to another function than their spelling says.
-pub fn check_calls(outer: &Definition<'_, '_>) {
+pub(crate) fn check_calls(outer: &Definition<'_, '_>) {
     let world = outer.world;
     let round_type = |id: &Id| match &world.entry(*id).content {
         Content::Round(round) => item_of(world, id.0, &round.item.self_ty),
@@ -95,7 +95,7 @@ pub fn check_calls(outer: &Definition<'_, '_>) {
 }
 
 /// The direct calls in an item.
-pub fn calls(world: &World<'_>, id: Id) -> Vec<DirectCall> {
+pub(crate) fn calls(world: &World<'_>, id: Id) -> Vec<DirectCall> {
     match &world.entry(id).content {
         Content::Process(process) => direct_calls(&process.item, &process.functions),
         Content::Round(round) => direct_calls(&round.item, &round.functions),
@@ -104,7 +104,7 @@ pub fn calls(world: &World<'_>, id: Id) -> Vec<DirectCall> {
 }
 
 /// The module and the signature of a component's function, such as `Agree::input`.
-pub fn signature(outer: &Definition<'_, '_>, name: &str) -> Option<(usize, Signature)> {
+pub(crate) fn signature(outer: &Definition<'_, '_>, name: &str) -> Option<(usize, Signature)> {
     let world = outer.world;
     let (component, function) = name.split_once("::")?;
     outer.rounds.iter().find_map(|id| {

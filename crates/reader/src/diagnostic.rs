@@ -19,7 +19,7 @@ pub struct Diagnostic {
 }
 
 /// What `syn` counts from column 0.
-pub fn position(at: LineColumn) -> Pos {
+pub(crate) fn position(at: LineColumn) -> Pos {
     Pos {
         line: u32::try_from(at.line).unwrap_or(u32::MAX),
         column: u32::try_from(at.column + 1).unwrap_or(u32::MAX),

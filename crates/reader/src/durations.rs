@@ -9,13 +9,13 @@ use heardof_syntax::lower::{Lowered, visible_path};
 use syn::Path;
 
 /// Whether `path` names a member of that type.
-pub fn is_member(world: &World<'_>, module: usize, path: &Path) -> bool {
+pub(crate) fn is_member(world: &World<'_>, module: usize, path: &Path) -> bool {
     let is_it = |ty: Path| world.built_in_name(module, &ty).is_some_and(|name| name == "Duration");
     owner(path).is_some_and(is_it)
 }
 
 /// Whether the subset has this member.
-pub fn is_known(path: &Path) -> bool {
+pub(crate) fn is_known(path: &Path) -> bool {
     duration_function(&format!("Duration::{}", last_name(path))).is_some()
 }
 
@@ -30,7 +30,12 @@ fn members(world: &World<'_>, module: usize, function: &Lowered) -> (Vec<Path>, 
 }
 
 /// `text`, which is that of `function`, with the names of the rows of these members.
-pub fn qualified(world: &World<'_>, module: usize, function: &Lowered, mut text: String) -> String {
+pub(crate) fn qualified(
+    world: &World<'_>,
+    module: usize,
+    function: &Lowered,
+    mut text: String,
+) -> String {
     for path in members(world, module, function).0 {
         let row = format!("{TIME}Duration::{}", last_name(&path));
         for end in [' ', ')'] {
@@ -41,7 +46,7 @@ pub fn qualified(world: &World<'_>, module: usize, function: &Lowered, mut text:
 }
 
 /// Reports the members that the subset lacks, and those that the text confuses with the user's.
-pub fn check(world: &World<'_>, module: usize, function: &Lowered) {
+pub(crate) fn check(world: &World<'_>, module: usize, function: &Lowered) {
     let (standard, own) = members(world, module, function);
     for path in &standard {
         if !is_known(path) {

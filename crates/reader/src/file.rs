@@ -17,7 +17,7 @@ pub struct File {
 }
 
 /// A diagnostic of a place in file number 0; the caller knows better.
-pub fn at(
+pub(crate) fn at(
     line: usize,
     column: usize,
     message: impl Into<String>,
@@ -37,7 +37,7 @@ pub fn at(
 }
 
 /// The text of a file, or why it has none.
-pub fn decode(bytes: Vec<u8>) -> Result<String, Diagnostic> {
+pub(crate) fn decode(bytes: Vec<u8>) -> Result<String, Diagnostic> {
     if bytes.len() > MAX_BYTES {
         let message = format!("the file has too many bytes: at most {MAX_BYTES} are read");
         return Err(at(

@@ -30,7 +30,7 @@ fn has_variant(world: &World<'_>, module: usize, of: &Path, name: &str) -> bool 
 }
 
 /// The path of the name in its module, and what the text takes it for.
-pub fn resolved(world: &World<'_>, module: usize, globbed: &Globbed) -> (Path, Constructor) {
+pub(crate) fn resolved(world: &World<'_>, module: usize, globbed: &Globbed) -> (Path, Constructor) {
     let name = globbed.name.unraw().to_string();
     let Some(of) = globbed.enums.iter().find(|of| has_variant(world, module, of, &name)) else {
         return (globbed.name.clone().into(), Constructor::Struct(name));
@@ -42,7 +42,7 @@ pub fn resolved(world: &World<'_>, module: usize, globbed: &Globbed) -> (Path, C
 }
 
 /// All paths of structs and variants in the functions of an item.
-pub fn constructors(
+pub(crate) fn constructors(
     world: &World<'_>,
     module: usize,
     mentions: &Mentions,
@@ -52,7 +52,7 @@ pub fn constructors(
 }
 
 /// The same as [`resolved`] for a name in a text, such as `a/Kind|Leader`.
-pub fn in_text(world: &World<'_>, module: usize, text: &str) -> String {
+pub(crate) fn in_text(world: &World<'_>, module: usize, text: &str) -> String {
     let mut parts: Vec<&str> = text.split('|').collect();
     let name = parts.pop().unwrap_or_default();
     let provides = |of: &&&str| {
@@ -70,7 +70,7 @@ pub fn in_text(world: &World<'_>, module: usize, text: &str) -> String {
 }
 
 /// Reports a glob of something that is no enum, and a variant that the text takes for another thing.
-pub fn check(world: &World<'_>, module: usize, Glob { of, other_names, .. }: &Glob) {
+pub(crate) fn check(world: &World<'_>, module: usize, Glob { of, other_names, .. }: &Glob) {
     let name = last_name(of);
     let is_enum = match world.resolve(module, of, Space::Type) {
         Some(Found::Item(id)) => {

@@ -13,7 +13,7 @@ use syn::{FnArg, ReceiverKind, ReturnType, Signature, Type};
 
 /// How a value is handed over.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Passing {
+pub(crate) enum Passing {
     /// `T`
     Value,
     /// `&T`
@@ -24,7 +24,7 @@ pub enum Passing {
 
 /// The types of a head.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Head {
+pub(crate) struct Head {
     /// The parameters.
     pub params: Vec<(Passing, Ty)>,
     /// The result.
@@ -33,7 +33,7 @@ pub struct Head {
 
 impl Head {
     /// What a signature says. All of it is looked at, so that all of its errors are reported.
-    pub fn of(world: &World<'_>, sig: &Signature, scope: &Scope) -> Option<Head> {
+    pub(crate) fn of(world: &World<'_>, sig: &Signature, scope: &Scope) -> Option<Head> {
         let params: Vec<Option<(Passing, Ty)>> =
             sig.inputs.iter().map(|input| parameter(world, input, scope)).collect();
         let result = match &sig.output {
@@ -44,12 +44,18 @@ impl Head {
     }
 
     /// The types of the parameters alone.
-    pub fn types(&self) -> Vec<Ty> {
+    pub(crate) fn types(&self) -> Vec<Ty> {
         self.params.iter().map(|(_, ty)| ty.clone()).collect()
     }
 
     /// Whether this is the head that is asked for; otherwise there is an error.
-    pub fn is(&self, wanted: &Head, world: &World<'_>, module: usize, sig: &Signature) -> bool {
+    pub(crate) fn is(
+        &self,
+        wanted: &Head,
+        world: &World<'_>,
+        module: usize,
+        sig: &Signature,
+    ) -> bool {
         let name = sig.ident.unraw().to_string();
         let help = || {
             let list = wanted.params.iter().map(show).collect::<Vec<_>>().join(", ");
@@ -118,7 +124,7 @@ fn parameter(world: &World<'_>, input: &FnArg, scope: &Scope) -> Option<(Passing
 }
 
 /// The sorts of the types in a head that are values: they may bring structs and enums with them.
-pub fn named(world: &World<'_>, sig: &Signature, scope: &Scope) -> Vec<Sort> {
+pub(crate) fn named(world: &World<'_>, sig: &Signature, scope: &Scope) -> Vec<Sort> {
     fn inside<'a>(ty: &'a Type, out: &mut Vec<&'a Type>) {
         match bare(ty) {
             Type::Path(path) if matches!(last(ty).as_str(), "Mailbox" | "Outbox") => {
@@ -163,7 +169,7 @@ fn is_value(ty: &Ty) -> bool {
 }
 
 /// What a specification function speaks of.
-pub fn speaks(sig: &syn::Signature) -> Speaks {
+pub(crate) fn speaks(sig: &syn::Signature) -> Speaks {
     let found: Vec<String> = sig.inputs.iter().map(speaks_of).collect();
     match found.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
         ["System"] => Speaks::State,

@@ -20,26 +20,26 @@ use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Path};
 
 /// What [`helper`] finds for each member of std's `Duration`.
-pub const DURATION: &str = "time::Duration::*";
+pub(crate) const DURATION: &str = "time::Duration::*";
 
 /// The name of a helper in the text: `majority`, `Entry::new`.
-pub fn text_name(entry: &Entry) -> String {
+pub(crate) fn text_name(entry: &Entry) -> String {
     let name = signature(entry).map(|sig| sig.ident.unraw().to_string()).unwrap_or_default();
     entry.owner.iter().map(|ty| format!("{}::", last(ty))).collect::<String>() + &name
 }
 
 /// Whether a member is called without the name of its type: a method, or `default`.
-pub fn is_offered(entry: &Entry) -> bool {
+pub(crate) fn is_offered(entry: &Entry) -> bool {
     signature(entry).is_some_and(|sig| sig.receiver().is_some() || sig.ident == "default")
 }
 
 /// The path in front of the last name, if it is written like a type.
-pub fn type_before(path: &Path) -> Option<Path> {
+pub(crate) fn type_before(path: &Path) -> Option<Path> {
     owner(path).filter(|owner| last_name(owner).starts_with(char::is_uppercase))
 }
 
 /// The path of the function whose text a path to its hidden twin asks for, and its item.
-pub fn helper(world: &World<'_>, module: usize, hidden: &Path) -> (Path, Option<Found>) {
+pub(crate) fn helper(world: &World<'_>, module: usize, hidden: &Path) -> (Path, Option<Found>) {
     let path = visible_path(hidden);
     let found = match type_before(&path) {
         _ if durations::is_member(world, module, &path) => Some(Found::Standard(DURATION)),
@@ -57,7 +57,7 @@ pub fn helper(world: &World<'_>, module: usize, hidden: &Path) -> (Path, Option<
 
 /// The helpers that the functions of an item call by a path, and the methods and defaults that they
 /// may call.
-pub fn callees(world: &World<'_>, id: Id) -> Vec<Id> {
+pub(crate) fn callees(world: &World<'_>, id: Id) -> Vec<Id> {
     let entry = world.entry(id);
     let functions = entry.content.functions();
     let by_path = functions.iter().flat_map(|f| &f.helpers).filter_map(|path| {
@@ -78,7 +78,7 @@ pub fn callees(world: &World<'_>, id: Id) -> Vec<Id> {
 }
 
 /// Reports a function or a constant that is not there, or has no text.
-pub fn check_call(world: &World<'_>, module: usize, hidden: &Path) {
+pub(crate) fn check_call(world: &World<'_>, module: usize, hidden: &Path) {
     let (path, found) = helper(world, module, hidden);
     let name = last_name(&path);
     let fault = match (type_before(&path), found) {
@@ -205,7 +205,7 @@ fn missing(world: &World<'_>, name: &str) -> (String, String) {
 }
 
 /// Checks the block `id`, which is a `#[pure] impl` of a type, of `Default` or of `Sequential`.
-pub fn check_block(world: &World<'_>, id: Id, item: &ItemImpl) {
+pub(crate) fn check_block(world: &World<'_>, id: Id, item: &ItemImpl) {
     let (module, written) = (id.0, last(&item.self_ty));
     let report = |message: String, help: &str| world.report(module, &item.self_ty, message, help);
     let Some(ty) = item_of(world, module, &item.self_ty) else {

@@ -24,7 +24,7 @@ const STABLE: [RangeInclusive<char>; 12] = [
 ];
 
 /// Reports the identifiers of a file that might have a second spelling.
-pub fn check(file: &syn::File, errors: &mut Errors) {
+pub(crate) fn check(file: &syn::File, errors: &mut Errors) {
     struct Checker<'a>(&'a mut Errors);
     impl<'ast> Visit<'ast> for Checker<'_> {
         fn visit_ident(&mut self, ident: &'ast Ident) {

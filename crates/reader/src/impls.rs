@@ -67,7 +67,7 @@ impl Receiver {
 }
 
 /// Checks the ordinary Rust of all modules that were read.
-pub fn check(world: &World<'_>) {
+pub(crate) fn check(world: &World<'_>) {
     let mut called = Called {
         members: names::members(world).into_iter().map(|(.., name)| name).collect(),
         ..Called::default()
@@ -195,7 +195,7 @@ fn macro_calls(world: &World<'_>) {
 }
 
 /// What inference needs to know of the user's value types beyond their sorts.
-pub fn declarations(world: &World<'_>) -> Declarations {
+pub(crate) fn declarations(world: &World<'_>) -> Declarations {
     let mut declarations = Declarations::default();
     for id in everything(world) {
         let entry = world.entry(id);

@@ -17,7 +17,7 @@ use syn::ext::IdentExt;
 const OWN: &str = "give yours another name: the tools cannot distinguish them";
 
 /// The enum of the variant that `name` alone means, if it is declared with that name.
-pub fn enum_of(world: &World<'_>, module: usize, name: &str) -> Option<Id> {
+pub(crate) fn enum_of(world: &World<'_>, module: usize, name: &str) -> Option<Id> {
     let found = world
         .find(module, name, Space::Value)
         .filter(|found| world.find(module, name, Space::Type) == Some(*found));
@@ -27,7 +27,7 @@ pub fn enum_of(world: &World<'_>, module: usize, name: &str) -> Option<Id> {
 }
 
 /// Whether `name` alone means the `Ok` or the `Err` of std, under its own name.
-pub fn is_of_result(world: &World<'_>, module: usize, name: &str) -> bool {
+pub(crate) fn is_of_result(world: &World<'_>, module: usize, name: &str) -> bool {
     let is_standard = |space| match world.find(module, name, space) {
         Some(Found::Standard(found)) => found.strip_prefix("result::Result::") == Some(name),
         found => found.is_none(),
@@ -36,7 +36,7 @@ pub fn is_of_result(world: &World<'_>, module: usize, name: &str) -> bool {
 }
 
 /// The text with the meaning of each imported name.
-pub fn qualified(world: &World<'_>, module: usize, text: &str) -> String {
+pub(crate) fn qualified(world: &World<'_>, module: usize, text: &str) -> String {
     let list = |list: &str| {
         let (head, rest) = list.split_once(' ')?;
         let (kind, place) = head.split_at(head.find('@').unwrap_or(head.len()));
@@ -77,7 +77,13 @@ pub fn qualified(world: &World<'_>, module: usize, text: &str) -> String {
 }
 
 /// Reports a path that is not the item `wanted` of the standard library.
-pub fn is_standard(world: &World<'_>, module: usize, path: &Path, wanted: &str, space: Space) {
+pub(crate) fn is_standard(
+    world: &World<'_>,
+    module: usize,
+    path: &Path,
+    wanted: &str,
+    space: Space,
+) {
     let first =
         path.segments.first().map(|first| first.ident.unraw().to_string()).unwrap_or_default();
     match world.resolve(module, path, space) {
@@ -103,7 +109,7 @@ pub fn is_standard(world: &World<'_>, module: usize, path: &Path, wanted: &str, 
 }
 
 /// Reports a path that is not the built-in type `name`.
-pub fn is_built_in(world: &World<'_>, module: usize, path: &Path, name: &str) {
+pub(crate) fn is_built_in(world: &World<'_>, module: usize, path: &Path, name: &str) {
     match world.resolve(module, path, Space::Type) {
         _ if world.built_in_name(module, path).is_some_and(|found| found == name) => {}
         None => world.missing(module, path, name, &[]),
@@ -114,7 +120,7 @@ pub fn is_built_in(world: &World<'_>, module: usize, path: &Path, name: &str) {
 }
 
 /// Checks the functions and macros that an item takes for those of the standard library.
-pub fn check(world: &World<'_>, module: usize, mentions: &Mentions) {
+pub(crate) fn check(world: &World<'_>, module: usize, mentions: &Mentions) {
     mentions
         .standard
         .iter()

@@ -3,8 +3,8 @@
 mod doubts;
 mod unmarked;
 
-pub use doubts::Subject;
-pub use unmarked::is_called;
+pub(crate) use doubts::Subject;
+pub(crate) use unmarked::is_called;
 
 use crate::plain::Plain;
 use crate::{attributes, cfg};
@@ -29,7 +29,7 @@ use syn::{
 };
 
 /// An item with a name, or an `impl`.
-pub struct Entry {
+pub(crate) struct Entry {
     /// Its name; none for an `impl`.
     pub name: Option<Ident>,
     /// Who sees the name.
@@ -49,7 +49,7 @@ pub struct Entry {
 }
 
 /// What an item is to the language.
-pub enum Content {
+pub(crate) enum Content {
     /// A struct or an enum.
     Type(Type),
     /// `type Name = ..;`
@@ -85,7 +85,7 @@ pub enum Content {
 }
 
 /// A struct or an enum.
-pub struct Type {
+pub(crate) struct Type {
     /// Its generics.
     pub generics: Generics,
     /// What it derives.
@@ -103,7 +103,7 @@ pub struct Type {
 }
 
 /// What a type derives of the language.
-pub enum Derived {
+pub(crate) enum Derived {
     /// `Data`
     Data(Shape),
     /// `State`
@@ -114,7 +114,7 @@ pub enum Derived {
 
 impl Type {
     /// Its shape, if it is a value.
-    pub fn shape(&self) -> Option<&Shape> {
+    pub(crate) fn shape(&self) -> Option<&Shape> {
         match &self.derived {
             Derived::Data(shape) => Some(shape),
             Derived::State(state) => Some(&state.shape),
@@ -122,14 +122,14 @@ impl Type {
         }
     }
     /// The same as a state.
-    pub fn state(&self) -> Option<&State> {
+    pub(crate) fn state(&self) -> Option<&State> {
         if let Derived::State(state) = &self.derived { Some(state) } else { None }
     }
 }
 
 /// `use a::b as c;`
 #[derive(Clone)]
-pub struct Import {
+pub(crate) struct Import {
     /// `a::b`; for a glob what stands before `*`.
     pub path: Vec<Ident>,
     /// Whether the path begins with `::`.
@@ -142,7 +142,7 @@ pub struct Import {
 
 /// `mod name;` or `mod name { .. }`
 #[derive(Clone)]
-pub struct Child {
+pub(crate) struct Child {
     /// Its name.
     pub name: Ident,
     /// Who sees the name.
@@ -155,7 +155,7 @@ pub struct Child {
 
 /// What declares a name in a module, by its number in [`Items`].
 #[derive(Clone, Copy)]
-pub enum Declared {
+pub(crate) enum Declared {
     /// An item.
     Entry(usize),
     /// A module.
@@ -166,7 +166,7 @@ pub enum Declared {
 
 /// What stands in a module.
 #[derive(Clone, Default)]
-pub struct Items {
+pub(crate) struct Items {
     /// Items with a name, and `impl`s.
     pub entries: Vec<Rc<Entry>>,
     /// What is imported.
@@ -197,7 +197,7 @@ pub struct Items {
 
 impl Items {
     /// Reads these items; what is wrong with one of them goes to `errors`.
-    pub fn read(mut items: Vec<Item>, errors: &mut Errors) -> Items {
+    pub(crate) fn read(mut items: Vec<Item>, errors: &mut Errors) -> Items {
         let mut doubts = Doubts::default();
         items.retain_mut(|item| {
             let mut found = Errors::default();
@@ -229,7 +229,7 @@ impl Items {
     }
 
     /// The problems of the language. Few are used, so each is translated when its name is resolved.
-    pub fn of_problems(items: Vec<Item>) -> Items {
+    pub(crate) fn of_problems(items: Vec<Item>) -> Items {
         let is_trait = |item: &Item| matches!(item, Item::Trait(_));
         let (problems, others): (Vec<Item>, _) = items.into_iter().partition(is_trait);
         let mut out = Items::read(others, &mut Errors::default());
@@ -243,7 +243,7 @@ impl Items {
     }
 
     /// A module of the language, which has only these entries and imports.
-    pub fn built_in(entries: Vec<Rc<Entry>>, imports: Vec<Import>) -> Items {
+    pub(crate) fn built_in(entries: Vec<Rc<Entry>>, imports: Vec<Import>) -> Items {
         Items { entries, imports, ..Items::default() }.indexed()
     }
 
@@ -272,7 +272,7 @@ impl Items {
     }
 
     /// The name that a declaration introduces.
-    pub fn ident(&self, declared: Declared) -> Option<&Ident> {
+    pub(crate) fn ident(&self, declared: Declared) -> Option<&Ident> {
         match declared {
             Declared::Entry(k) => self.entries[k].name.as_ref(),
             Declared::Child(k) => Some(&self.children[k].name),
@@ -281,7 +281,7 @@ impl Items {
     }
 
     /// Who sees it.
-    pub fn visibility(&self, declared: Declared) -> &Visibility {
+    pub(crate) fn visibility(&self, declared: Declared) -> &Visibility {
         match declared {
             Declared::Entry(k) => &self.entries[k].visibility,
             Declared::Child(k) => &self.children[k].visibility,
@@ -290,14 +290,14 @@ impl Items {
     }
 
     /// Whether an item has an attribute or a derive of the language, or is translated without one.
-    pub fn has_language(&self) -> bool {
+    pub(crate) fn has_language(&self) -> bool {
         self.entries
             .iter()
             .any(|entry| !entry.attributes.is_empty() || !entry.content.functions().is_empty())
     }
 
     /// Whether these items are a program, or declare the `name` that follows `crate::`.
-    pub fn may_be_root(&self, name: Option<&str>) -> bool {
+    pub(crate) fn may_be_root(&self, name: Option<&str>) -> bool {
         let is_own = |declared: &Declared| !matches!(declared, Declared::Import(_));
         let declares = |name: &str| {
             self.names.get(name).is_some_and(|declarations| declarations.iter().any(is_own))
@@ -643,7 +643,7 @@ fn imports(tree: &UseTree, outer: &Import, out: &mut Vec<Import>) {
 
 impl Content {
     /// The texts of its functions.
-    pub fn functions(&self) -> Vec<&Lowered> {
+    pub(crate) fn functions(&self) -> Vec<&Lowered> {
         fn marked(marked: &[Marked]) -> impl Iterator<Item = &Lowered> {
             marked.iter().map(|m| &m.text)
         }
@@ -661,7 +661,7 @@ impl Content {
 
 impl Entry {
     /// An entry without attributes of the language.
-    pub fn new(name: Option<Ident>, visibility: Visibility, content: Content) -> Entry {
+    pub(crate) fn new(name: Option<Ident>, visibility: Visibility, content: Content) -> Entry {
         let owner = match &content {
             Content::Problem(problem) => Some(Owner::Trait(&problem.item)),
             Content::Helper(helper) => Some(Owner::Function(&helper.item)),
@@ -686,7 +686,7 @@ impl Entry {
     }
 
     /// How many errors there are in its functions.
-    pub fn errors(&self) -> usize {
+    pub(crate) fn errors(&self) -> usize {
         self.content.functions().iter().map(|f| f.errors).sum()
     }
 }

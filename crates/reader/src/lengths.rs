@@ -13,7 +13,7 @@ use syn::{BinOp, Expr, Lit, Stmt};
 const MAX_STEPS: usize = 100;
 
 /// The value of a length. `None` if the reader cannot compute it, which is reported.
-pub fn of(world: &World<'_>, module: usize, length: &Expr) -> Option<usize> {
+pub(crate) fn of(world: &World<'_>, module: usize, length: &Expr) -> Option<usize> {
     let value =
         value(world, module, length, &mut { MAX_STEPS }).filter(|value| *value <= MAX_PARTS);
     if value.is_none() {

@@ -60,7 +60,7 @@ impl Members {
 
 /// Whether the names of the language are in scope where they are used; otherwise that is all that
 /// is said of the module.
-pub fn has_language(world: &World<'_>, module: usize) -> bool {
+pub(crate) fn has_language(world: &World<'_>, module: usize) -> bool {
     let here = world.module(module);
     // An attribute with a path needs no import.
     let is_ours =
@@ -93,7 +93,7 @@ pub fn has_language(world: &World<'_>, module: usize) -> bool {
 }
 
 /// Looks at every item of a module.
-pub fn check(world: &World<'_>, module: usize) {
+pub(crate) fn check(world: &World<'_>, module: usize) {
     let here = world.module(module);
     for (k, entry) in here.items.entries.iter().enumerate() {
         let content = &entry.content;
@@ -180,7 +180,7 @@ fn has_process(world: &World<'_>, module: usize, ty: &syn::Type) {
 }
 
 /// Reports the macros in item position, unless they are those that the reader knows.
-pub fn macros(world: &World<'_>, module: usize) {
+pub(crate) fn macros(world: &World<'_>, module: usize) {
     let here = world.module(module);
     let is_redefined = |name: &str| {
         (0..world.len())
@@ -199,7 +199,7 @@ pub fn macros(world: &World<'_>, module: usize) {
 
 /// A scope in which type parameters stand for themselves. Unknown bounds are reported; with
 /// `values` also parameters that are no values.
-pub fn itself(world: &World<'_>, module: usize, generics: &Generics, values: bool) -> Scope {
+pub(crate) fn itself(world: &World<'_>, module: usize, generics: &Generics, values: bool) -> Scope {
     let mut scope = Scope { module, ..Scope::default() };
     for param in generics.type_params() {
         let (name, written) = (param.ident.unraw().to_string(), bounds(generics, param));
@@ -367,7 +367,7 @@ fn calls<'a>(world: &World<'_>, module: usize, functions: impl IntoIterator<Item
 }
 
 /// Reports a round that a mark names if the phase does not have it.
-pub fn round_of(definition: &Definition<'_, '_>, path: &Path) {
+pub(crate) fn round_of(definition: &Definition<'_, '_>, path: &Path) {
     let (world, module) = (definition.world, definition.spec.0);
     let types = definition.rounds.iter().filter_map(|id| match &world.entry(*id).content {
         Content::Round(round) => {
@@ -424,7 +424,7 @@ fn problems_of_the_language(world: &World<'_>) -> Vec<String> {
 }
 
 /// The problems that a specification takes over, each with the item that gives its methods.
-pub fn problems(world: &World<'_>, spec: Id, state: Id) -> Option<Vec<(Id, Id)>> {
+pub(crate) fn problems(world: &World<'_>, spec: Id, state: Id) -> Option<Vec<(Id, Id)>> {
     let entry = world.entry(spec);
     let Content::Spec(block) = &entry.content else { return None };
     let one = |path: &Path| {

@@ -7,17 +7,17 @@ use syn::ext::IdentExt;
 use syn::{Path, Signature, Type};
 
 /// The last name of a type's path.
-pub fn last(ty: &Type) -> String {
+pub(crate) fn last(ty: &Type) -> String {
     path_of(ty).map(last_name).unwrap_or_default()
 }
 
 /// The item that a type means.
-pub fn item_of(world: &World<'_>, module: usize, ty: &Type) -> Option<Id> {
+pub(crate) fn item_of(world: &World<'_>, module: usize, ty: &Type) -> Option<Id> {
     item_at(world, module, path_of(ty)?)
 }
 
 /// The type that a path means, behind all aliases.
-pub fn item_at(world: &World<'_>, module: usize, path: &Path) -> Option<Id> {
+pub(crate) fn item_at(world: &World<'_>, module: usize, path: &Path) -> Option<Id> {
     let (mut module, mut path) = (module, path.clone());
     for _ in 0..MAX_NESTING {
         let Found::Item(id) = world.resolve(module, &path, Space::Type)? else { return None };
@@ -33,12 +33,12 @@ pub fn item_at(world: &World<'_>, module: usize, path: &Path) -> Option<Id> {
 
 /// Whether a type may be a struct or an enum that [`item_of`] does not find: a macro, a projection,
 /// or an alias of these or of its own parameter.
-pub fn is_hidden_type(world: &World<'_>, module: usize, ty: &Type) -> bool {
+pub(crate) fn is_hidden_type(world: &World<'_>, module: usize, ty: &Type) -> bool {
     path_of(ty).map_or(is_computed(ty), |path| is_hidden_path(world, module, path))
 }
 
 /// As [`is_hidden_type`], for a path.
-pub fn is_hidden_path(world: &World<'_>, mut module: usize, path: &Path) -> bool {
+pub(crate) fn is_hidden_path(world: &World<'_>, mut module: usize, path: &Path) -> bool {
     let mut path = path.clone();
     for _ in 0..MAX_NESTING {
         let Some(Found::Item(id)) = world.resolve(module, &path, Space::Type) else { return false };
@@ -68,7 +68,7 @@ fn is_computed(ty: &Type) -> bool {
 }
 
 /// The path of a type.
-pub fn path_of(ty: &Type) -> Option<&Path> {
+pub(crate) fn path_of(ty: &Type) -> Option<&Path> {
     if let Type::Path(path) = bare(ty)
         && path.qself.is_none()
     {
@@ -79,27 +79,27 @@ pub fn path_of(ty: &Type) -> Option<&Path> {
 }
 
 /// All items that are read so far.
-pub fn everything<'w>(world: &'w World<'_>) -> impl Iterator<Item = Id> + 'w {
+pub(crate) fn everything<'w>(world: &'w World<'_>) -> impl Iterator<Item = Id> + 'w {
     (0..world.len()).flat_map(|m| (0..world.module(m).items.entries.len()).map(move |k| (m, k)))
 }
 
 /// The name of an item.
-pub fn name_of(world: &World<'_>, id: Id) -> String {
+pub(crate) fn name_of(world: &World<'_>, id: Id) -> String {
     world.entry(id).name.as_ref().map(|n| n.unraw().to_string()).unwrap_or_default()
 }
 
 /// The head of a helper.
-pub fn signature(entry: &Entry) -> Option<&Signature> {
+pub(crate) fn signature(entry: &Entry) -> Option<&Signature> {
     if let Content::Helper(helper) = &entry.content { Some(&helper.item.sig) } else { None }
 }
 
 /// The members of all `#[pure] impl` blocks that are read so far, each with its type and its name.
-pub fn members(world: &World<'_>) -> Vec<(Id, Id, String)> {
+pub(crate) fn members(world: &World<'_>) -> Vec<(Id, Id, String)> {
     members_called(world, &|_| true)
 }
 
 /// Those of the [`members`] whose name is wanted.
-pub fn members_called(
+pub(crate) fn members_called(
     world: &World<'_>,
     is_wanted: &dyn Fn(&str) -> bool,
 ) -> Vec<(Id, Id, String)> {
@@ -118,7 +118,7 @@ pub fn members_called(
 }
 
 /// The type without references and parentheses.
-pub fn bare(ty: &Type) -> &Type {
+pub(crate) fn bare(ty: &Type) -> &Type {
     match ty {
         Type::Reference(ty) => bare(&ty.elem),
         Type::Paren(ty) => bare(&ty.elem),

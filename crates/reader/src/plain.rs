@@ -15,7 +15,7 @@ use syn::{
 
 /// What the items without an attribute of the language contain, at any depth.
 #[derive(Clone, Default)]
-pub struct Plain {
+pub(crate) struct Plain {
     /// The `impl` blocks.
     pub impls: Vec<ItemImpl>,
     /// The traits.
@@ -31,13 +31,13 @@ pub struct Plain {
 impl Plain {
     /// Adds what an item contains. Marks and attributes of the language in it are errors: no tool
     /// would see them.
-    pub fn add(&mut self, item: &Item, errors: &mut Errors) {
+    pub(crate) fn add(&mut self, item: &Item, errors: &mut Errors) {
         Collector { plain: self, errors, checks_attributes: true }.visit_item(item);
     }
 
     /// Adds what is nested in an item with an attribute of the language. Its native functions,
     /// lengths of arrays and messages of panics are ordinary Rust.
-    pub fn add_nested(&mut self, item: &Item, errors: &mut Errors) {
+    pub(crate) fn add_nested(&mut self, item: &Item, errors: &mut Errors) {
         visit::visit_item(&mut Collector { plain: self, errors, checks_attributes: false }, item);
     }
 }

@@ -23,7 +23,7 @@ use syn::{FnArg, Path, Signature};
 const RENAMED: &str = "write the name that it is declared with: the tools know it by that name";
 
 /// Checks the attributes of an item and the names in its functions.
-pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
+pub(crate) fn check(world: &World<'_>, module: usize, entry: &Entry) {
     entry.attributes.iter().for_each(|path| of_language(world, module, path, Space::Attribute));
     match &entry.content {
         Content::Process(process) => process
@@ -234,7 +234,7 @@ fn private_fields(world: &World<'_>, module: usize, mentions: &Mentions) {
 }
 
 /// Reports a path that is not the language's item of that name.
-pub fn of_language(world: &World<'_>, module: usize, path: &Path, space: Space) {
+pub(crate) fn of_language(world: &World<'_>, module: usize, path: &Path, space: Space) {
     let name = last_name(path);
     match world.resolve(module, path, space) {
         Some(Found::Word(word)) if word == name => {}
@@ -460,7 +460,7 @@ fn constructed_types(constructors: &[(Path, Constructor)]) -> impl Iterator<Item
 
 /// The user's structs and enums that the functions of an item build or match, unless their type
 /// arguments are left to inference.
-pub fn constructed(world: &World<'_>, id: Id) -> BTreeSet<Sort> {
+pub(crate) fn constructed(world: &World<'_>, id: Id) -> BTreeSet<Sort> {
     let (entry, scope) = (world.entry(id), Scope { module: id.0, ..Scope::default() });
     let constructors = globs::constructors(world, id.0, &entry.mentions);
     let paths = constructed_types(&constructors).chain(entry.mentions.defaulted.iter().cloned());
@@ -480,7 +480,7 @@ pub fn constructed(world: &World<'_>, id: Id) -> BTreeSet<Sort> {
 
 /// Checks that the structs and enums which the functions name are those that the algorithm knows by
 /// these names.
-pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
+pub(crate) fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
     let world = definition.world;
     let mut known = BTreeMap::new();
     algorithm.declared_sorts().into_iter().for_each(|sort| named(sort, &mut known));

@@ -30,7 +30,7 @@ use syn::{Expr, ExprLit, ImplItem, ItemImpl, Lit, Path};
 
 impl Definition<'_, '_> {
     /// The algorithm as data, with its place.
-    pub fn read(&self) -> Option<Read> {
+    pub(crate) fn read(&self) -> Option<Read> {
         let module = self.world.module(self.spec.0);
         let entry = self.world.entry(self.spec);
         let Content::Spec(spec) = &entry.content else { return None };
@@ -41,7 +41,7 @@ impl Definition<'_, '_> {
 
     /// The methods and defaults that the algorithm or one inside it needs, and that are not
     /// translated.
-    pub fn missing_members(&self) -> Vec<MissingMember> {
+    pub(crate) fn missing_members(&self) -> Vec<MissingMember> {
         let inner = self.components.iter().chain(&self.called);
         let missing: Vec<MissingMember> = inner.flat_map(Definition::missing_members).collect();
         if !missing.is_empty() {

@@ -58,7 +58,7 @@ const INSTEAD: [(&str, &str); 15] = [
 const WORDS: [&str; 6] = ["u8", "u16", "u32", "u64", "i32", "i64"];
 
 /// The sorts directly inside a sort.
-pub fn parts(sort: &Sort) -> Vec<&Sort> {
+pub(crate) fn parts(sort: &Sort) -> Vec<&Sort> {
     match sort {
         Sort::Struct(_, fields) => fields.iter().map(|(_, sort)| sort).collect(),
         Sort::Enum(_, variants) => {
@@ -72,7 +72,7 @@ pub fn parts(sort: &Sort) -> Vec<&Sort> {
 }
 
 /// Collects the structs and enums in a sort.
-pub fn named<'a>(sort: &'a Sort, found: &mut BTreeMap<&'a str, &'a Sort>) {
+pub(crate) fn named<'a>(sort: &'a Sort, found: &mut BTreeMap<&'a str, &'a Sort>) {
     if let Sort::Struct(name, _) | Sort::Enum(name, _) = sort
         && !sort.is_of_std()
     {
@@ -91,7 +91,7 @@ fn measure(sort: &Sort) -> (usize, usize) {
 
 /// What names of types mean in an item.
 #[derive(Clone, Default)]
-pub struct Scope {
+pub(crate) struct Scope {
     /// The module.
     pub module: usize,
     /// The type parameters.
@@ -109,7 +109,7 @@ pub struct Scope {
 }
 
 /// The type arguments of the last segment.
-pub fn arguments(path: &Path) -> Vec<&Type> {
+pub(crate) fn arguments(path: &Path) -> Vec<&Type> {
     match path.segments.last().map(|s| &s.arguments) {
         Some(PathArguments::AngleBracketed(args)) => args
             .args
@@ -122,7 +122,7 @@ pub fn arguments(path: &Path) -> Vec<&Type> {
 
 impl World<'_> {
     /// The sort of a type of values. `None` if it is none, which is reported.
-    pub fn sort(&self, ty: &Type, scope: &Scope) -> Option<Sort> {
+    pub(crate) fn sort(&self, ty: &Type, scope: &Scope) -> Option<Sort> {
         let sort = self.unmeasured(ty, scope)?;
         let (depth, size) = measure(&sort);
         if depth > MAX_NESTING || size > MAX_PARTS {
@@ -172,7 +172,7 @@ impl World<'_> {
     }
 
     /// The sort of a type that is written as a path.
-    pub fn named(&self, path: &Path, scope: &Scope) -> Option<Sort> {
+    pub(crate) fn named(&self, path: &Path, scope: &Scope) -> Option<Sort> {
         let last = path.segments.last()?.ident.unraw().to_string();
         if let Some(ident) = path.get_ident() {
             if let Some(sort) = scope.generics.get(&last) {
@@ -283,7 +283,7 @@ impl World<'_> {
     }
 
     /// Reports a type that is not there, or no value.
-    pub fn unknown(&self, name: &str, path: &Path, scope: &Scope, found: Option<Found>) {
+    pub(crate) fn unknown(&self, name: &str, path: &Path, scope: &Scope, found: Option<Found>) {
         let instead = INSTEAD.iter().find(|(n, _)| *n == name).map(|(_, help)| help.to_string());
         if found.is_some() || instead.is_some() {
             if scope.is_of_helper {
@@ -301,7 +301,7 @@ impl World<'_> {
     }
 
     /// Reports a name of a type or trait that is not there.
-    pub fn missing(&self, module: usize, path: &Path, name: &str, more: &[String]) {
+    pub(crate) fn missing(&self, module: usize, path: &Path, name: &str, more: &[String]) {
         if self.is_quiet.get() {
             return;
         }
@@ -356,14 +356,14 @@ impl World<'_> {
     }
 
     /// Whether a struct or an enum has one of these sorts.
-    pub fn is_among(&self, id: Id, sorts: &BTreeMap<&str, &Sort>) -> bool {
+    pub(crate) fn is_among(&self, id: Id, sorts: &BTreeMap<&str, &Sort>) -> bool {
         sorts
             .get(name_of(self, id).as_str())
             .is_some_and(|sort| self.arguments_of(id, sort).is_some())
     }
 
     /// The sort of a struct or an enum without type parameters.
-    pub fn plain_sort(&self, id: Id) -> Option<Sort> {
+    pub(crate) fn plain_sort(&self, id: Id) -> Option<Sort> {
         let path = self.entry(id).name.clone()?.into();
         self.quietly(|| self.instance(id, &path, &Scope { module: id.0, ..Scope::default() }))
     }
@@ -414,7 +414,7 @@ impl World<'_> {
 
     /// The struct or enum that a type is, behind all aliases, with its type arguments. `None` if it
     /// is none, which is reported.
-    pub fn applied(&self, ty: &Type, scope: &Scope) -> Option<(Id, Vec<Sort>)> {
+    pub(crate) fn applied(&self, ty: &Type, scope: &Scope) -> Option<(Id, Vec<Sort>)> {
         let path =
             path_of(ty).filter(|path| !scope.generics.keys().any(|name| path.is_ident(name)));
         match path.map(|path| (path, self.resolve(scope.module, path, Space::Type))) {
@@ -507,7 +507,7 @@ impl World<'_> {
     }
 
     /// The type of a parameter or result of a function. `None` if it is none, which is reported.
-    pub fn ty(&self, ty: &Type, scope: &Scope) -> Option<Ty> {
+    pub(crate) fn ty(&self, ty: &Type, scope: &Scope) -> Option<Ty> {
         let Type::Path(written) = bare(ty) else { return self.sort(ty, scope).map(|s| Ty::of(&s)) };
         let path = &written.path;
         let args = arguments(path);

@@ -28,7 +28,7 @@ use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Signature, TraitItem, TypeParamBound};
 
 /// A function whose body is to be checked against its head.
-pub struct Body {
+pub(crate) struct Body {
     /// The item that it is in.
     id: Id,
     head: Head,
@@ -38,7 +38,7 @@ pub struct Body {
 
 impl Body {
     /// Reports its type errors.
-    pub fn check(&self, world: &World<'_>) {
+    pub(crate) fn check(&self, world: &World<'_>) {
         let Some((functions, written)) = self.parsed(world) else { return };
         let file = world.module(self.id.0).file;
         for function in &functions {
@@ -51,7 +51,7 @@ impl Body {
     }
 
     /// The methods that it calls on the user's types, and that are not translated.
-    pub fn missing_methods(&self, world: &World<'_>) -> Vec<MissingMember> {
+    pub(crate) fn missing_methods(&self, world: &World<'_>) -> Vec<MissingMember> {
         let Some((functions, written)) = self.parsed(world) else { return vec![] };
         let missing = |function| {
             typing::missing_methods(function, self.head.types(), self.head.result.clone(), &written)
@@ -75,7 +75,7 @@ impl Body {
 }
 
 /// Checks the heads of the functions of an algorithm, and returns the bodies of those that fit.
-pub fn bodies(definition: &Definition<'_, '_>) -> Vec<Body> {
+pub(crate) fn bodies(definition: &Definition<'_, '_>) -> Vec<Body> {
     let inner = definition.components.iter().chain(&definition.called);
     let mut bodies: Vec<Body> = inner.flat_map(bodies).collect();
 
@@ -407,13 +407,13 @@ fn helpers(world: &World<'_>, id: Id, text: &Lowered) -> Option<BTreeMap<String,
 }
 
 /// Checks the helpers of a module, each by itself.
-pub fn check_helpers(world: &World<'_>, module: usize) {
+pub(crate) fn check_helpers(world: &World<'_>, module: usize) {
     let entries = 0..world.module(module).items.entries.len();
     entries.filter_map(|k| of_helper(world, (module, k))).for_each(|body| body.check(world));
 }
 
 /// The body of a helper, if it can be checked without a caller.
-pub fn of_helper(world: &World<'_>, id: Id) -> Option<Body> {
+pub(crate) fn of_helper(world: &World<'_>, id: Id) -> Option<Body> {
     let entry = world.entry(id);
     let Content::Helper(Helper { item, function }) = &entry.content else { return None };
     let scope = scope_of(world, id, &item.sig);
@@ -454,7 +454,7 @@ pub fn of_helper(world: &World<'_>, id: Id) -> Option<Body> {
 const VALUES: [&str; 4] = ["Copy", "JoinSemilattice", "Ord", "Value"];
 
 /// An error of types at its place, up to the end of the token there.
-pub fn placed(world: &World<'_>, file: usize, error: &SortError) -> Diagnostic {
+pub(crate) fn placed(world: &World<'_>, file: usize, error: &SortError) -> Diagnostic {
     let text = world.text(file);
     let line = text.lines().nth(error.at.line.saturating_sub(1) as usize).unwrap_or_default();
     let token: String = line.chars().skip(error.at.column.saturating_sub(1) as usize).collect();

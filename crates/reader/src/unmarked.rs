@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 use syn::{ItemImpl, Path};
 
 /// Translates the unmarked items that the file of the module `root` uses.
-pub fn resolve(world: &World<'_>, root: usize) {
+pub(crate) fn resolve(world: &World<'_>, root: usize) {
     world.quietly(|| {
         let mut resolver = Resolver { world, followed: BTreeSet::new() };
         world.in_file(root).into_iter().for_each(|module| world.check_imports(module));

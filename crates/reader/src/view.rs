@@ -20,7 +20,7 @@ use syn::{Generics, ImplItem, ItemImpl, Type, TypeParamBound};
 
 /// An `impl` seen from inside: what its names mean, and what the algorithm consists of in its
 /// terms.
-pub struct View {
+pub(crate) struct View {
     /// The names of types.
     pub scope: Scope,
     /// The sort of the state.
@@ -32,7 +32,7 @@ pub struct View {
 }
 
 /// An algorithm that is being read.
-pub struct Definition<'w, 'l> {
+pub(crate) struct Definition<'w, 'l> {
     /// Everything that was read.
     pub world: &'w World<'l>,
     /// The item below `#[process]`.
@@ -56,7 +56,7 @@ pub struct Definition<'w, 'l> {
 impl Definition<'_, '_> {
     /// The items with functions that the algorithm consists of, including the helpers that they
     /// call and the members that they may call.
-    pub fn parts(&self) -> Vec<Id> {
+    pub(crate) fn parts(&self) -> Vec<Id> {
         let of_problems = self.problems.iter().flat_map(|(problem, methods)| [*problem, *methods]);
         let mut parts: Vec<Id> = [self.process, self.spec]
             .into_iter()
@@ -75,7 +75,7 @@ impl Definition<'_, '_> {
     }
 
     /// The same without the helpers that `algorithm` does not have.
-    pub fn parts_of(&self, algorithm: &Algorithm) -> Vec<Id> {
+    pub(crate) fn parts_of(&self, algorithm: &Algorithm) -> Vec<Id> {
         let mut known = BTreeMap::new();
         algorithm.declared_sorts().into_iter().for_each(|sort| named(sort, &mut known));
         let is_used = |id: &Id| {
@@ -99,7 +99,7 @@ impl Definition<'_, '_> {
 
     /// An `impl` of this algorithm: its type parameters stand for themselves, or with `concrete`
     /// for their values.
-    pub fn view(
+    pub(crate) fn view(
         &self,
         module: usize,
         generics: &Generics,
@@ -160,7 +160,7 @@ impl Definition<'_, '_> {
     }
 
     /// The same with the types that the `impl` itself names.
-    pub fn inside(
+    pub(crate) fn inside(
         &self,
         module: usize,
         item: &ItemImpl,
@@ -181,7 +181,7 @@ impl Definition<'_, '_> {
 }
 
 /// What the bounds of a type parameter promise.
-pub fn promised(bounds: &[&TypeParamBound]) -> Bounds {
+pub(crate) fn promised(bounds: &[&TypeParamBound]) -> Bounds {
     let has = |name: &str| {
         bounds.iter().any(|b| matches!(b, TypeParamBound::Trait(t) if t.path.segments.last().is_some_and(|s| s.ident == name)))
     };
@@ -190,7 +190,7 @@ pub fn promised(bounds: &[&TypeParamBound]) -> Bounds {
 
 /// The type arguments of an algorithm that no `cli!` names: sets of numbers for semilattices,
 /// numbers for everything else.
-pub fn usual(world: &World<'_>, module: usize, process: &Process) -> Option<Vec<Sort>> {
+pub(crate) fn usual(world: &World<'_>, module: usize, process: &Process) -> Option<Vec<Sort>> {
     let word = Sort::Word("u64");
     let generics = &process.item.generics;
     let value = |param: &syn::TypeParam| match promised(&bounds(generics, param)).joined {

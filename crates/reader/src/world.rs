@@ -19,28 +19,28 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 /// The number of the text that comes with the language, which is none of the user's files.
-pub const LANGUAGE: usize = usize::MAX;
+pub(crate) const LANGUAGE: usize = usize::MAX;
 
 /// How deep a type may nest, through its fields and aliases. The tools follow types by recursion.
-pub const MAX_NESTING: usize = 64;
+pub(crate) const MAX_NESTING: usize = 64;
 /// How many parts a type may have when all of its fields are written out.
-pub const MAX_PARTS: usize = 10_000;
+pub(crate) const MAX_PARTS: usize = 10_000;
 
 /// The modules `heardof`, `heardof::prelude`, `heardof::problems`, `heardof::language`,
 /// `heardof::signatures`, `heardof::components`, `heardof::roles`, `heardof_algorithms` and
 /// `heardof::objects`.
-pub const HEARDOF: usize = 0;
+pub(crate) const HEARDOF: usize = 0;
 const PRELUDE: usize = 1;
 const PROBLEMS: usize = 2;
 const OF_WORDS: usize = 3;
 const SIGNATURES: usize = 4;
 const COMPONENTS: usize = 5;
 const ROLES: usize = 6;
-pub const ALGORITHMS: usize = 7;
+pub(crate) const ALGORITHMS: usize = 7;
 const OBJECTS: usize = 8;
 
 /// What `heardof::prelude` has besides the problems.
-pub const WORDS: [&str; 32] = [
+pub(crate) const WORDS: [&str; 32] = [
     "Context",
     "Data",
     "Faults",
@@ -77,7 +77,7 @@ pub const WORDS: [&str; 32] = [
 
 /// A module.
 #[derive(Clone)]
-pub struct Module {
+pub(crate) struct Module {
     /// The number of its file.
     pub file: usize,
     /// What stands in it.
@@ -97,7 +97,7 @@ pub struct Module {
 
 impl Module {
     /// A module that has no files below it.
-    pub fn new(file: usize, items: Items, home: Home) -> Module {
+    pub(crate) fn new(file: usize, items: Items, home: Home) -> Module {
         Module {
             file,
             items,
@@ -112,7 +112,7 @@ impl Module {
 
 /// The module around a module.
 #[derive(Clone, Debug)]
-pub enum Home {
+pub(crate) enum Home {
     /// It is this.
     Inside(usize),
     /// It is that of this folder, which is read on demand.
@@ -122,11 +122,11 @@ pub enum Home {
 }
 
 /// A number of a module and of an item in it.
-pub type Id = (usize, usize);
+pub(crate) type Id = (usize, usize);
 
 /// What names are looked for: rustc keeps them apart.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Space {
+pub(crate) enum Space {
     /// Types, traits and modules.
     Type,
     /// Functions and constants.
@@ -137,7 +137,7 @@ pub enum Space {
 
 /// What a name means.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Found {
+pub(crate) enum Found {
     /// An item.
     Item(Id),
     /// A variant of an enum, by its number.
@@ -158,7 +158,7 @@ pub enum Found {
 type Instances = BTreeMap<Sort, Vec<Sort>>;
 
 /// Everything that was read.
-pub struct World<'l> {
+pub(crate) struct World<'l> {
     load: Load<'l>,
     files: RefCell<Vec<File>>,
     modules: RefCell<Vec<Rc<Module>>>,
@@ -186,7 +186,7 @@ pub struct World<'l> {
 
 impl<'l> World<'l> {
     /// Reads a file, and passes its root module to `algorithms`.
-    pub fn read(
+    pub(crate) fn read(
         path: &Path,
         load: Load<'l>,
         problems: &str,
@@ -290,22 +290,22 @@ impl<'l> World<'l> {
     }
 
     /// The module with this number.
-    pub fn module(&self, k: usize) -> Rc<Module> {
+    pub(crate) fn module(&self, k: usize) -> Rc<Module> {
         self.modules.borrow()[k].clone()
     }
 
     /// The item with this number.
-    pub fn entry(&self, id: Id) -> Rc<Entry> {
+    pub(crate) fn entry(&self, id: Id) -> Rc<Entry> {
         self.modules.borrow()[id.0].items.entries[id.1].clone()
     }
 
     /// How many modules there are so far.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.modules.borrow().len()
     }
 
     /// Reports an error at tokens of a module.
-    pub fn report(
+    pub(crate) fn report(
         &self,
         module: usize,
         tokens: impl ToTokens,
@@ -318,19 +318,19 @@ impl<'l> World<'l> {
     }
 
     /// Reports errors of a file.
-    pub fn report_all(&self, file: usize, errors: Errors) {
+    pub(crate) fn report_all(&self, file: usize, errors: Errors) {
         self.errors
             .borrow_mut()
             .extend(errors.into_iter().flat_map(|error| Diagnostic::of(file, error)));
     }
 
     /// Reports an error.
-    pub fn report_at(&self, error: Diagnostic) {
+    pub(crate) fn report_at(&self, error: Diagnostic) {
         self.errors.borrow_mut().push(error);
     }
 
     /// Reports the call of a macro that could declare items.
-    pub fn unexpanded(&self, module: usize, call: &syn::Path) {
+    pub(crate) fn unexpanded(&self, module: usize, call: &syn::Path) {
         let message = format!(
             "the tools cannot read the items that `{}!` writes",
             crate::paths::last_name(call)
@@ -352,7 +352,11 @@ impl<'l> World<'l> {
     }
 
     /// Changes the items of a module.
-    pub fn edit<T>(&self, module: usize, edit: impl FnOnce(&mut Items, &mut Errors) -> T) -> T {
+    pub(crate) fn edit<T>(
+        &self,
+        module: usize,
+        edit: impl FnOnce(&mut Items, &mut Errors) -> T,
+    ) -> T {
         let mut errors = Errors::default();
         let mut modules = self.modules.borrow_mut();
         let here = Rc::make_mut(&mut modules[module]);
@@ -364,19 +368,19 @@ impl<'l> World<'l> {
 
     /// Whether all errors so far are inside of functions. Those leave everything else as it is,
     /// whereas the others would only be repeated by further checks.
-    pub fn is_well_formed(&self) -> bool {
+    pub(crate) fn is_well_formed(&self) -> bool {
         let modules = self.modules.borrow();
         let entries = modules.iter().flat_map(|module| &module.items.entries);
         self.errors() == entries.map(|entry| entry.errors()).sum::<usize>()
     }
 
     /// Whether a file or a function that was read has an error.
-    pub fn has_lasting_errors(&self) -> bool {
+    pub(crate) fn has_lasting_errors(&self) -> bool {
         !self.lasting_errors.borrow().is_empty()
     }
 
     /// Runs `f` and forgets the errors that it reports, except the lasting ones.
-    pub fn quietly<T>(&self, f: impl FnOnce() -> T) -> T {
+    pub(crate) fn quietly<T>(&self, f: impl FnOnce() -> T) -> T {
         let before = self.errors.borrow().len();
         let was_too_large = self.is_too_large.get();
         let was_quiet = self.is_quiet.replace(true);
@@ -390,27 +394,27 @@ impl<'l> World<'l> {
     }
 
     /// Whether the module is in a file of the user.
-    pub fn is_users(&self, module: usize) -> bool {
+    pub(crate) fn is_users(&self, module: usize) -> bool {
         self.module(module).file != LANGUAGE
     }
 
     /// The type arguments with which a struct or an enum has been found to have this sort.
-    pub fn arguments_of(&self, id: Id, sort: &Sort) -> Option<Vec<Sort>> {
+    pub(crate) fn arguments_of(&self, id: Id, sort: &Sort) -> Option<Vec<Sort>> {
         self.instances.borrow().get(&id)?.get(sort).cloned()
     }
 
     /// How many errors there are so far.
-    pub fn errors(&self) -> usize {
+    pub(crate) fn errors(&self) -> usize {
         self.errors.borrow().len() + self.lasting_errors.borrow().len()
     }
 
     /// The text of a file.
-    pub fn text(&self, file: usize) -> String {
+    pub(crate) fn text(&self, file: usize) -> String {
         self.files.borrow().get(file).map(|f| f.text.clone()).unwrap_or_default()
     }
 
     /// Adds a module and returns its number.
-    pub fn add(&self, module: Module) -> usize {
+    pub(crate) fn add(&self, module: Module) -> usize {
         let mut modules = self.modules.borrow_mut();
         modules.push(Rc::new(module));
         modules.len() - 1

@@ -4,6 +4,8 @@
 //! - `latency`: the median call of one caller, with two time-outs, and beside a write of the log.
 //! - `growth`: the memory, the files, the restart and a write after 10 000 and 100 000 writes.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 #[path = "../../../testdata/linearizable/backup_queue.rs"]
 #[allow(missing_docs, reason = "the file is test data for the reader")]
 mod backup_queue;

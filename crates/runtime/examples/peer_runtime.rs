@@ -2,6 +2,8 @@
 //! submits typed commands and waits for their answers. Every process applies the committed commands
 //! on its own thread.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 #[path = "../../log/examples/harness/buffer.rs"]
 mod buffer;
 #[path = "../../log/examples/harness/mod.rs"]

@@ -13,7 +13,7 @@ use std::time::Duration;
 /// The assumed memory of a job besides its content, in bytes.
 const OVERHEAD: usize = 128;
 
-pub struct Inbox<J> {
+pub(crate) struct Inbox<J> {
     state: Mutex<State<J>>,
     /// The bytes of all jobs that have no answer yet.
     queued: Arc<AtomicUsize>,

@@ -21,6 +21,7 @@
 mod availability;
 mod byzantine;
 mod calls;
+#[allow(unreachable_pub, reason = "an algorithm, as users write one")]
 mod echo_log;
 mod faults;
 mod forgery;
@@ -32,6 +33,7 @@ mod program;
 mod register;
 mod releases;
 mod resources;
+#[allow(unreachable_pub, reason = "an algorithm, as users write one")]
 mod served_register;
 #[cfg(test)]
 mod tests;

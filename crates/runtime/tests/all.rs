@@ -1,5 +1,7 @@
 //! Runtimes on loopback.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod assumptions;
 mod blocks;
 mod byzantine;

@@ -12,7 +12,7 @@ use std::collections::VecDeque;
 
 /// Events by turn: the time at which it is taken, and the process.
 #[derive(Debug)]
-pub struct Agenda<E> {
+pub(crate) struct Agenda<E> {
     /// In their order. There are few, and most new ones come last: no tree is as quick.
     turns: VecDeque<((u64, usize), Vec<E>)>,
     /// How long a turn gathers, at least 1 ns.
@@ -24,13 +24,13 @@ pub struct Agenda<E> {
 
 impl<E> Agenda<E> {
     /// The agenda of n processes.
-    pub fn new(n: usize, gathers: u64) -> Agenda<E> {
+    pub(crate) fn new(n: usize, gathers: u64) -> Agenda<E> {
         Agenda { turns: VecDeque::new(), gathers: gathers.max(1), n, spare: vec![] }
     }
 
     /// Schedules an event for a process, and returns the time of the turn that will handle it. The
     /// turns of the processes are staggered.
-    pub fn put(&mut self, at: u64, to: usize, event: E) -> u64 {
+    pub(crate) fn put(&mut self, at: u64, to: usize, event: E) -> u64 {
         let ahead = to as u64 * self.gathers / self.n as u64;
         let turn = (at + ahead).div_ceil(self.gathers) * self.gathers - ahead;
         let place = self.turns.partition_point(|(key, _)| *key < (turn, to));
@@ -46,13 +46,13 @@ impl<E> Agenda<E> {
     }
 
     /// The next turn before `end`: its time, its process, and its events in insertion order.
-    pub fn take(&mut self, end: u64) -> Option<(u64, usize, Vec<E>)> {
+    pub(crate) fn take(&mut self, end: u64) -> Option<(u64, usize, Vec<E>)> {
         let ((at, to), events) = self.turns.pop_front_if(|((at, _), _)| *at < end)?;
         Some((at, to, events))
     }
 
     /// Memory that is not needed any more.
-    pub fn give_back(&mut self, mut events: Vec<E>) {
+    pub(crate) fn give_back(&mut self, mut events: Vec<E>) {
         events.clear();
         self.spare.push(events);
     }

@@ -20,7 +20,7 @@ const MAX_OPEN_CALLS: u64 = 3;
 const SPREAD: u64 = 100;
 
 /// What the clients of all processes share.
-pub struct Served {
+pub(crate) struct Served {
     pub object: Arc<Object>,
     pub history: RefCell<ClientHistory>,
     /// The latest round that has read a call whose answer a client has seen.
@@ -28,12 +28,12 @@ pub struct Served {
 }
 
 impl Served {
-    pub fn new(object: Arc<Object>) -> Served {
+    pub(crate) fn new(object: Arc<Object>) -> Served {
         Served { object, history: RefCell::default(), answered_round: Cell::default() }
     }
 }
 
-pub struct Caller<'a, R> {
+pub(crate) struct Caller<'a, R> {
     me: Pid,
     n: usize,
     served: &'a Served,
@@ -53,7 +53,7 @@ pub struct Caller<'a, R> {
 
 impl<'a, R: Value> Caller<'a, R> {
     /// Processes differ in their load: a stale read needs a busy one and an idle one.
-    pub fn new(plan: &Plan, k: usize, pool: &'a [R], served: &'a Served) -> Self {
+    pub(crate) fn new(plan: &Plan, k: usize, pool: &'a [R], served: &'a Served) -> Self {
         let mut chance = Chance::of(plan.seed, 11_000 + k as u64);
         let share = *chance.of_these(&[20, 200, 1000]);
         let max_open = 1 + chance.below(MAX_OPEN_CALLS) as usize;
@@ -72,7 +72,7 @@ impl<'a, R: Value> Caller<'a, R> {
     }
 
     /// Takes the answers, and perhaps makes a call.
-    pub fn turn<P: Process>(&mut self, node: &mut Node<P>, now: u64) {
+    pub(crate) fn turn<P: Process>(&mut self, node: &mut Node<P>, now: u64) {
         if node.operations().is_none() {
             // The calls of the last life stay open for ever. The replay reports a stuck method.
             self.open.clear();

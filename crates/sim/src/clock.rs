@@ -8,7 +8,7 @@ const HOUR: u64 = 3_600_000 * MS;
 /// Maps virtual time to what a process reads, and back. Never below zero: at virtual time 0 a clock
 /// shows at least two hours.
 #[derive(Clone, Debug)]
-pub struct Clock {
+pub(crate) struct Clock {
     /// How many thousandths of a second it counts in a second.
     rate: u64,
     base: u64,
@@ -20,7 +20,13 @@ pub struct Clock {
 
 impl Clock {
     /// The clock of process `p`; whatever happens to it happens before `end`.
-    pub fn of(seed: u64, p: usize, weather: &FaultPlan, end: u64, fired: &mut Fired) -> Clock {
+    pub(crate) fn of(
+        seed: u64,
+        p: usize,
+        weather: &FaultPlan,
+        end: u64,
+        fired: &mut Fired,
+    ) -> Clock {
         let mut clock = Clock { rate: 1000, base: 2 * HOUR, jumps: vec![], grain: 1 };
         for kind in [
             FaultKind::Skew,
@@ -48,7 +54,7 @@ impl Clock {
     }
 
     /// What it shows at this virtual time.
-    pub fn shows(&self, now: u64) -> u64 {
+    pub(crate) fn shows(&self, now: u64) -> u64 {
         self.counted(now).saturating_add_signed(self.jumped(now))
     }
     fn jumped(&self, now: u64) -> i64 {
@@ -62,18 +68,18 @@ impl Clock {
     /// The virtual time at which a timer fires that is set now for when the clock shows `wanted`,
     /// if it does not jump before. Timers do not drift with the clock: where it does, they come
     /// early or late.
-    pub fn reaches(&self, now: u64, wanted: u64) -> u64 {
+    pub(crate) fn reaches(&self, now: u64, wanted: u64) -> u64 {
         let missing = wanted.saturating_sub(self.shows(now));
         now.saturating_add(missing).div_ceil(self.grain) * self.grain
     }
 
     /// It jumps no more after `now`.
-    pub fn heal(&mut self, now: u64) {
+    pub(crate) fn heal(&mut self, now: u64) {
         self.jumps.retain(|(at, _)| *at <= now);
     }
 
     /// When it jumps.
-    pub fn jumps(&self) -> impl Iterator<Item = u64> + '_ {
+    pub(crate) fn jumps(&self) -> impl Iterator<Item = u64> + '_ {
         self.jumps.iter().map(|(at, _)| *at)
     }
 }

@@ -26,11 +26,11 @@ const MAX_CHANGES: u64 = 14;
 type Entries = BTreeMap<u64, Entry>;
 
 /// Which instances wait for which rounds to be durable.
-pub type Waits = Vec<(u64, u64)>;
+pub(crate) type Waits = Vec<(u64, u64)>;
 
 /// How a write ended.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Written {
+pub(crate) enum Written {
     /// The disk says that it is durable.
     Durable(Waits),
     /// The disk says that it may not be: nothing can be said of it any more.
@@ -39,7 +39,7 @@ pub enum Written {
 
 /// What a process finds that comes back.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Found {
+pub(crate) enum Found {
     /// What it has to know. `forgot`: that is less than was promised.
     Entries {
         /// The last entry of each instance.
@@ -80,7 +80,7 @@ struct Harm {
 }
 
 /// A disk.
-pub struct Disk {
+pub(crate) struct Disk {
     owner: Owner,
     truncation: Truncation,
     size_divisor: u64,
@@ -105,7 +105,7 @@ pub struct Disk {
 
 impl Disk {
     /// The disk of process `p`, with a log that has nothing in it.
-    pub fn new(
+    pub(crate) fn new(
         seed: u64,
         p: Pid,
         fingerprint: u64,
@@ -135,17 +135,17 @@ impl Disk {
     }
 
     /// From now on nothing goes wrong.
-    pub fn heal(&mut self) {
+    pub(crate) fn heal(&mut self) {
         self.faults.heal();
     }
 
     /// To be written with the next batch; `waits` is the round that the instance waits to enter.
-    pub fn put(&mut self, instance: u64, entry: Entry, waits: Option<u64>) {
+    pub(crate) fn put(&mut self, instance: u64, entry: Entry, waits: Option<u64>) {
         self.next.entries.push((instance, entry, waits));
     }
 
     /// Begins to write what waits; false if a write is under way, or nothing waits.
-    pub fn begin(&mut self) -> bool {
+    pub(crate) fn begin(&mut self) -> bool {
         let begins = self.writing.is_none() && !self.next.entries.is_empty();
         if begins {
             self.writing = Some(std::mem::take(&mut self.next));
@@ -154,7 +154,7 @@ impl Disk {
     }
 
     /// Tries the write that was begun while the volume is nearly full. It stays under way.
-    pub fn try_without_room(&mut self) {
+    pub(crate) fn try_without_room(&mut self) {
         self.set_full(true);
         self.harm.has_failed_alone |= !self.commit();
         self.set_full(false);
@@ -164,7 +164,7 @@ impl Disk {
     ///
     /// # Panics
     /// If none was.
-    pub fn end(&mut self, fired: &mut Fired) -> Written {
+    pub(crate) fn end(&mut self, fired: &mut Fired) -> Written {
         let fault = if self.faults.fires(FaultKind::SyncError, fired) {
             Some(SyncFault::Fails)
         } else {
@@ -189,7 +189,7 @@ impl Disk {
     }
 
     /// The process loses power: what was not synced is there or not, or a part of it.
-    pub fn crash(&mut self, fired: &mut Fired) {
+    pub(crate) fn crash(&mut self, fired: &mut Fired) {
         // A later sync makes up for a lost one.
         self.harm.has_lied &= content(&self.volume).unsynced_bytes(&self.name) > 0;
         let is_exposed = self.writing.is_some() || self.harm.has_lied;
@@ -224,7 +224,7 @@ impl Disk {
     }
 
     /// The process comes back and reads its log.
-    pub fn restart(&mut self, fired: &mut Fired) -> Found {
+    pub(crate) fn restart(&mut self, fired: &mut Fired) -> Found {
         self.rot(fired);
         let bytes = content(&self.volume).file(&self.name).unwrap_or_default().to_vec();
 

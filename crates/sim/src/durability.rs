@@ -14,7 +14,7 @@ use std::fmt;
 
 /// A violation of durability.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Violation {
+pub(crate) enum Violation {
     /// Recovery resumed before a state that was reported.
     Lost {
         /// The number of rounds that led to the reported state.
@@ -48,7 +48,7 @@ impl fmt::Display for Violation {
 
 /// What the application of a process has seen.
 #[derive(Debug, Default)]
-pub struct Durability {
+pub(crate) struct Durability {
     /// The last durable state: the number of rounds that led to it, and its digest.
     reported: Option<(usize, u64)>,
     /// The first violation.
@@ -58,7 +58,11 @@ pub struct Durability {
 impl Durability {
     /// Observes the durable state after all recorded rounds, if there is one. `digest` is called
     /// only if these rounds are new.
-    pub fn report(&mut self, recording: &mut Recording, digest: impl FnOnce() -> Option<u64>) {
+    pub(crate) fn report(
+        &mut self,
+        recording: &mut Recording,
+        digest: impl FnOnce() -> Option<u64>,
+    ) {
         let rounds = recording.rounds.len();
         if self.reported.is_none_or(|(known, _)| known < rounds)
             && let Some(digest) = digest()
@@ -70,7 +74,7 @@ impl Durability {
 
     /// Observes a restart. `recording` ends where the process resumes, and `digest` is that of the
     /// recovered state, if there is one.
-    pub fn recover(&mut self, recording: &mut Recording, digest: Option<u64>) {
+    pub(crate) fn recover(&mut self, recording: &mut Recording, digest: Option<u64>) {
         let recovered = recording.rounds.len();
         if let Some((reported, before)) =
             self.reported.take_if(|(reported, _)| *reported > recovered)

@@ -15,7 +15,7 @@ use std::ops::Range;
 use std::rc::Rc;
 
 /// The faulty process of `config`. `inputs` has those of all processes, for each instance.
-pub fn member<'a, P: Process>(
+pub(crate) fn member<'a, P: Process>(
     config: &Config,
     behaviour: &Behaviour,
     parameters: &P::Parameters,

@@ -9,7 +9,7 @@ use heardof_core::typed::Typed;
 use heardof_core::{Datum, HeardOf, Pid, Set, Sort, Value};
 
 /// Whether an algorithm has no output to decide.
-pub fn endless<P: Specified>() -> bool {
+pub(crate) fn endless<P: Specified>() -> bool {
     let Sort::Struct(_, sorts) = P::sort() else { return true };
     let decides = |name: &str| {
         sorts.iter().any(|(field, sort)| *field == name && matches!(sort, Sort::Option(_)))
@@ -18,7 +18,7 @@ pub fn endless<P: Specified>() -> bool {
 }
 
 /// Whether the algorithm has a termination property.
-pub fn terminates<P: Specified>() -> bool {
+pub(crate) fn terminates<P: Specified>() -> bool {
     !Spec::<P>::of(&|kind| *kind == SpecKind::Termination).is_empty()
 }
 
@@ -34,7 +34,7 @@ fn claims_termination<P: Specified>() -> bool {
 
 /// Whether it decides once, and its termination property requires every process to set its outputs.
 /// Without a text, any termination property does.
-pub fn promises_outputs<P: Specified>(text: Option<&Typed>) -> bool {
+pub(crate) fn promises_outputs<P: Specified>(text: Option<&Typed>) -> bool {
     text.map_or_else(terminates::<P>, |text| {
         text.promises_outputs() && !text.lifetime().is_long_lived()
     })
@@ -49,7 +49,7 @@ pub fn promises_outputs<P: Specified>(text: Option<&Typed>) -> bool {
 ///
 /// # Errors
 /// Why they need not.
-pub fn obliged<P: Specified>(
+pub(crate) fn obliged<P: Specified>(
     alive: &[bool],
     faulty: &Set<Pid>,
     parameters: &P::Parameters,

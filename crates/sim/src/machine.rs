@@ -24,10 +24,10 @@ use heardof_node::{
 use std::ops::Range;
 
 /// The fingerprint that all nodes of a run have.
-pub const FINGERPRINT: u64 = 0x51;
+pub(crate) const FINGERPRINT: u64 = 0x51;
 
 /// A node with its application, whatever the algorithm.
-pub trait Member: Engine {
+pub(crate) trait Member: Engine {
     /// Starts the node, after any recovery.
     fn start(&mut self, now: u64) {
         self.handle_start(now);
@@ -70,7 +70,7 @@ pub trait Member: Engine {
 /// The application of one process: it joins what others have started, and knows what has been
 /// decided.
 #[derive(Debug)]
-pub struct Inputs<'a, P: Process> {
+pub(crate) struct Inputs<'a, P: Process> {
     me: usize,
     task: &'a Task<P>,
     passes_on: bool,
@@ -84,7 +84,7 @@ pub struct Inputs<'a, P: Process> {
 }
 
 /// Process `k` of a run, which draws its requests from `pool`.
-pub fn member<'a, P: Process>(
+pub(crate) fn member<'a, P: Process>(
     plan: &Plan,
     task: &'a Task<P>,
     passes_on: bool,
@@ -182,7 +182,7 @@ impl<P: Process> App<P> for Inputs<'_, P> {
 
 /// What a process is doing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Life {
+pub(crate) enum Life {
     /// It runs.
     Up,
     /// It has crashed and will come back.
@@ -193,7 +193,7 @@ pub enum Life {
 
 /// How far a process gets in the event in which it crashes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Crash {
+pub(crate) struct Crash {
     /// How many frames it still sends; `None`: it does not even tell what is to be written.
     pub frames: Option<u64>,
     /// When it comes back; `None`: never.
@@ -201,7 +201,7 @@ pub struct Crash {
 }
 
 /// One process.
-pub struct Machine<'a> {
+pub(crate) struct Machine<'a> {
     /// Its node and application.
     pub member: Box<dyn Member + 'a>,
     /// Its clock.
@@ -231,7 +231,7 @@ pub struct Machine<'a> {
 
 /// What came of coming back.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Back {
+pub(crate) enum Back {
     /// It takes part.
     Here,
     /// It takes part and has forgotten something that the disk had promised to keep.
@@ -244,7 +244,7 @@ pub enum Back {
 
 impl<'a> Machine<'a> {
     /// Process `k` of a run.
-    pub fn new(
+    pub(crate) fn new(
         plan: &Plan,
         member: Box<dyn Member + 'a>,
         k: usize,
@@ -271,14 +271,14 @@ impl<'a> Machine<'a> {
     }
 
     /// Starts its node.
-    pub fn start(&mut self, now: u64) {
+    pub(crate) fn start(&mut self, now: u64) {
         let now = self.time(now);
         self.member.start(now);
         self.has_started = true;
     }
 
     /// Gives its application an opportunity to make requests.
-    pub fn request(&mut self, now: u64) {
+    pub(crate) fn request(&mut self, now: u64) {
         if self.has_started {
             let now = self.time(now);
             self.member.request(now);
@@ -286,25 +286,25 @@ impl<'a> Machine<'a> {
     }
 
     /// Whether it is up, and has an instance to run or is yet to start.
-    pub fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.life == Life::Up && (!self.has_started || self.member.open() > 0)
     }
 
     /// What the node takes for the time.
-    pub fn time(&mut self, now: u64) -> u64 {
+    pub(crate) fn time(&mut self, now: u64) -> u64 {
         self.steady.time(self.clock.shows(now))
     }
 
     /// When the node is to be woken, if it wants to be: at least a microsecond from now, for what
     /// is due now has been done, up to a bound for each event.
-    pub fn wakes(&self, now: u64) -> Option<u64> {
+    pub(crate) fn wakes(&self, now: u64) -> Option<u64> {
         let wanted = self.member.poll_timer()?;
         Some(self.clock.reaches(now, self.steady.reading(wanted)).max(now + 1000))
     }
 
     /// Takes what the node has to tell: records are kept while `keeps`, what is to be durable goes
     /// to the disk, alarms come back. Whether there was anything.
-    pub fn outputs(
+    pub(crate) fn outputs(
         &mut self,
         keeps: bool,
         log: &mut impl FnMut(u64),
@@ -347,7 +347,7 @@ impl<'a> Machine<'a> {
     }
 
     /// The write under way ends; false: the disk failed, and the process has to stop.
-    pub fn written(&mut self, now: u64, fired: &mut Fired) -> bool {
+    pub(crate) fn written(&mut self, now: u64, fired: &mut Fired) -> bool {
         let now = self.time(now);
         match self.disk.as_mut().expect("something was written").end(fired) {
             Written::Failed => false,
@@ -359,7 +359,7 @@ impl<'a> Machine<'a> {
     }
 
     /// It crashes.
-    pub fn crash(&mut self, comes_back: bool, fired: &mut Fired) {
+    pub(crate) fn crash(&mut self, comes_back: bool, fired: &mut Fired) {
         self.life = if comes_back { Life::Down } else { Life::Gone };
         self.crashes += 1;
         self.armed = u64::MAX;
@@ -369,7 +369,13 @@ impl<'a> Machine<'a> {
     }
 
     /// It comes back, with what its disk has kept. `keeps`: whether anything is still recorded.
-    pub fn come_back(&mut self, plan: &Plan, k: usize, keeps: bool, fired: &mut Fired) -> Back {
+    pub(crate) fn come_back(
+        &mut self,
+        plan: &Plan,
+        k: usize,
+        keeps: bool,
+        fired: &mut Fired,
+    ) -> Back {
         let disk = self.disk.as_mut().expect("a process that restarts has a disk");
         let (entries, forgot) = match disk.restart(fired) {
             Found::Entries { entries, forgot } => (entries, forgot),
@@ -409,7 +415,7 @@ impl<'a> Machine<'a> {
 }
 
 /// A node with the key of its process.
-pub fn node<P: Process>(
+pub(crate) fn node<P: Process>(
     config: Config,
     long_lived: Option<LongLived>,
     rotation: Rotation,
@@ -427,7 +433,7 @@ pub fn node<P: Process>(
 }
 
 /// The settings of the node of process `k`, after so many crashes.
-pub fn config(plan: &Plan, k: usize, crashes: u64) -> Config {
+pub(crate) fn config(plan: &Plan, k: usize, crashes: u64) -> Config {
     let timing = Timing { round_timeout: plan.timeout, grace: plan.grace, gather: 0 };
     Config {
         timing,

@@ -14,7 +14,7 @@ const LINK_HOLDS: usize = 2;
 
 /// A frame arrives.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Arrival {
+pub(crate) struct Arrival {
     /// When.
     pub at: u64,
     /// The number of a bit that is flipped on the way.
@@ -23,7 +23,7 @@ pub struct Arrival {
 
 impl Arrival {
     /// Writes what arrives of `frame` into `out`, whatever was in it.
-    pub fn copy(self, frame: &[u8], out: &mut Vec<u8>) {
+    pub(crate) fn copy(self, frame: &[u8], out: &mut Vec<u8>) {
         out.clear();
         out.extend_from_slice(frame);
         if let Some(bit) = self.flips {
@@ -34,7 +34,7 @@ impl Arrival {
 
 /// The network between n processes.
 #[derive(Debug)]
-pub struct Network {
+pub(crate) struct Network {
     /// What remains when it is healed.
     pub(crate) lasting: Lasting,
     n: usize,
@@ -50,7 +50,7 @@ pub struct Network {
 
 impl Network {
     /// The network of a run. `timeout` is how long a round waits.
-    pub fn new(
+    pub(crate) fn new(
         seed: u64,
         n: usize,
         weather: &FaultPlan,
@@ -70,18 +70,18 @@ impl Network {
     }
 
     /// Replaces the lasting faults of the links.
-    pub fn replace_windows(&mut self, windows: &[Window]) {
+    pub(crate) fn replace_windows(&mut self, windows: &[Window]) {
         self.windows = of_links(windows);
     }
 
     /// From now on nothing goes wrong. What is under way still arrives.
-    pub fn heal(&mut self) {
+    pub(crate) fn heal(&mut self) {
         self.random.heal();
         self.windows.clear();
     }
 
     /// A frame is sent: how often, when and as what it arrives. Lost messages are taken out of it.
-    pub fn send(
+    pub(crate) fn send(
         &mut self,
         now: u64,
         from: usize,

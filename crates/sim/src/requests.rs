@@ -14,7 +14,7 @@ const POOL: usize = 256;
 const PAUSE: u64 = 200;
 
 /// Random requests for a system of `n` processes.
-pub fn pool<R: Value>(n: usize) -> Vec<R> {
+pub(crate) fn pool<R: Value>(n: usize) -> Vec<R> {
     let (sort, mut chance) = (R::sort(), Chance::of(0, 9100));
     (0..POOL)
         .filter_map(|_| R::from_datum(&sort.draw(n, &mut |bound| chance.below(bound))?))
@@ -23,7 +23,7 @@ pub fn pool<R: Value>(n: usize) -> Vec<R> {
 
 /// The source of one process's requests.
 #[derive(Debug)]
-pub struct Requests<'a, R> {
+pub(crate) struct Requests<'a, R> {
     pool: &'a [R],
     chance: Chance,
     /// The probability of a request at each opportunity, in thousandths. All processes of a run
@@ -37,7 +37,7 @@ pub struct Requests<'a, R> {
 
 impl<'a, R: Clone> Requests<'a, R> {
     /// Bursts of `burst` requests from `pool` for process `k`.
-    pub fn new(plan: &Plan, k: usize, pool: &'a [R], burst: u64) -> Self {
+    pub(crate) fn new(plan: &Plan, k: usize, pool: &'a [R], burst: u64) -> Self {
         let mut common = Chance::of(plan.seed, 9101);
         let (share, only) =
             (*common.of_these(&[100, 400, 1000, 1000]), common.below(plan.n as u64) as usize);
@@ -52,12 +52,12 @@ impl<'a, R: Clone> Requests<'a, R> {
     }
 
     /// Whether this process gets no requests.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.burst == 0
     }
 
     /// The request that the application makes at this opportunity, if any.
-    pub fn poll(&mut self) -> Option<R> {
+    pub(crate) fn poll(&mut self) -> Option<R> {
         let pauses = self.position >= self.burst;
         let requests = !pauses && self.chance.permille(self.share);
         self.position = (self.position + u64::from(pauses || requests)) % (self.burst + PAUSE);
@@ -65,7 +65,7 @@ impl<'a, R: Clone> Requests<'a, R> {
     }
 
     /// True at one call in twenty.
-    pub fn rarely(&mut self) -> bool {
+    pub(crate) fn rarely(&mut self) -> bool {
         self.chance.permille(50)
     }
 }

@@ -52,7 +52,7 @@ impl<P: Process> Service<'_, P> {
 }
 
 /// Where the requests of a process come from.
-pub enum Source<'a, R> {
+pub(crate) enum Source<'a, R> {
     /// Bursts of random requests, whatever becomes of them.
     Random(Requests<'a, R>, Attempt),
     /// The client of a log, and the serial number of the request that the node got last.
@@ -62,17 +62,17 @@ pub enum Source<'a, R> {
 }
 
 impl<'a, R: Clone> Source<'a, R> {
-    pub fn random(plan: &Plan, k: usize, pool: &'a [R], attempt: Attempt) -> Self {
+    pub(crate) fn random(plan: &Plan, k: usize, pool: &'a [R], attempt: Attempt) -> Self {
         Source::Random(Requests::new(plan, k, pool, plan.burst), attempt)
     }
 
-    pub fn client(client: &'a Client<'a>) -> Self {
+    pub(crate) fn client(client: &'a Client<'a>) -> Self {
         Source::Client(client, None)
     }
 }
 
 /// In three instances of four the nodes defer syncs, as those of a runtime do.
-pub fn with_random_syncs(settings: LongLived, plan: &Plan) -> LongLived {
+pub(crate) fn with_random_syncs(settings: LongLived, plan: &Plan) -> LongLived {
     if Chance::of(plan.seed, 9104).below(4) == 0 {
         settings
     } else {
@@ -81,7 +81,7 @@ pub fn with_random_syncs(settings: LongLived, plan: &Plan) -> LongLived {
 }
 
 /// The correct process `k`.
-pub fn member<'a, P: Process>(
+pub(crate) fn member<'a, P: Process>(
     plan: &Plan,
     k: usize,
     input: &'a P::Input,
@@ -95,7 +95,7 @@ pub fn member<'a, P: Process>(
 
 /// The processes of one instance, with these inputs. In one instance of three the nodes do not rest
 /// between phases.
-pub fn members<'a, P: Process>(
+pub(crate) fn members<'a, P: Process>(
     plan: &Plan,
     inputs: &'a Vec<P::Input>,
     parameters: &'a P::Parameters,

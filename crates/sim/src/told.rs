@@ -11,7 +11,7 @@ use heardof_node::InstanceId;
 
 /// The properties that the reported outputs violate, by instance. These properties depend only on
 /// inputs and on outputs that never change once set, so the time of each report does not matter.
-pub fn broken<P: Specified>(
+pub(crate) fn broken<P: Specified>(
     task: &Task<P>,
     oracle: &Oracle<P>,
     byzantine: &Set<Pid>,
@@ -46,7 +46,7 @@ pub fn broken<P: Specified>(
 }
 
 /// The states in which processes begin with these inputs.
-pub fn first<P: Process>(inputs: &[P::Input], parameters: &P::Parameters) -> Vec<P> {
+pub(crate) fn first<P: Process>(inputs: &[P::Input], parameters: &P::Parameters) -> Vec<P> {
     let (n, phase) = (inputs.len(), Phase::new(0));
     let coordinator = P::coordinator(phase, n, parameters);
     let ctx = |p| {

@@ -1,5 +1,7 @@
 //! The tests of the simulator that know it from outside.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 #[path = "../../../testdata/soundness/after_one.rs"]
 mod after_one;
 mod components;

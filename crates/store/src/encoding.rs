@@ -2,22 +2,22 @@
 //! the state reads.
 
 /// A command of the log that is several requests.
-pub const TOGETHER: u8 = b'T';
+pub(crate) const TOGETHER: u8 = b'T';
 
 /// A command of the log that is nothing but its answer: errors have their place in the order of
 /// answers, too.
-pub const SAYS: u8 = b'!';
+pub(crate) const SAYS: u8 = b'!';
 
 /// Before a command whose client speaks version 3.
-pub const THREE: u8 = b'3';
+pub(crate) const THREE: u8 = b'3';
 
 /// A command of the log that asks what keys hold, in short; so does its answer begin, with eight
 /// bytes behind. Logs of release 0.1.0 have it.
-pub const WATCH: u8 = b'W';
+pub(crate) const WATCH: u8 = b'W';
 
 /// In a command that is several requests, before them: `digest 8 │ request`. They happen only if
 /// the keys still hold what they did. Logs of release 0.1.0 have it.
-pub const UNCHANGED: u8 = b'U';
+pub(crate) const UNCHANGED: u8 = b'U';
 
 /// A command of the log that watches keys from now on; so does its answer begin, with eight bytes
 /// behind.
@@ -44,14 +44,14 @@ pub(crate) const PART: u8 = b'P';
 pub(crate) const WAIT: u8 = b'B';
 
 /// How many words a request may have.
-pub const MAX_WORDS: usize = 1024 * 1024;
+pub(crate) const MAX_WORDS: usize = 1024 * 1024;
 
 /// How many bytes a request may have, or a transaction: a value of 64 MB, and what is around it.
-pub const MAX_REQUEST: usize = 65 << 20;
+pub(crate) const MAX_REQUEST: usize = 65 << 20;
 
 /// What stands at the beginning of some bytes.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Parsed<'a> {
+pub(crate) enum Parsed<'a> {
     /// A request: its words, and how many bytes it is long.
     Request(Vec<&'a [u8]>, usize),
     /// There is more to come.
@@ -88,7 +88,7 @@ pub(crate) fn words(head: &[u8]) -> Result<Option<usize>, &'static str> {
 }
 
 /// Reads a request.
-pub fn parse(bytes: &[u8]) -> Parsed<'_> {
+pub(crate) fn parse(bytes: &[u8]) -> Parsed<'_> {
     let part = |at: usize| {
         if bytes.len() - at > MAX_LINE {
             Parsed::Wrong("too big inline request")
@@ -134,7 +134,7 @@ pub fn put_request(out: &mut Vec<u8>, words: &[&[u8]]) {
 }
 
 /// Appends bytes of any kind.
-pub fn put_bulk(out: &mut Vec<u8>, bytes: &[u8]) {
+pub(crate) fn put_bulk(out: &mut Vec<u8>, bytes: &[u8]) {
     out.extend_from_slice(format!("${}\r\n", bytes.len()).as_bytes());
     out.extend_from_slice(bytes);
     out.extend_from_slice(b"\r\n");

@@ -23,7 +23,7 @@ use heardof_log::{MAX_COMMAND, Protocol, ReplicaHandle, Wait, Wake};
 use speaker::Speaker;
 
 /// How many requests of a connection are taken at once: their answers may be long.
-pub const MOST_AT_ONCE: usize = 1024;
+pub(crate) const MOST_AT_ONCE: usize = 1024;
 
 /// The protocol, and the password that clients have to say; empty: none.
 #[derive(Clone, Default)]

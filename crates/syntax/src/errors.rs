@@ -8,7 +8,7 @@ use proc_macro2::TokenStream;
 use quote::ToTokens;
 
 /// The way out that exists for every construct outside the subset of a round.
-pub const NATIVE: &str = "write `#[native(\"why\")]` on the item";
+pub(crate) const NATIVE: &str = "write `#[native(\"why\")]` on the item";
 
 /// A hint, followed by the book's recipe for `while`, recursion, `VecDeque` and `HashMap`.
 pub(crate) fn with_loops_recipe(help: &str) -> String {

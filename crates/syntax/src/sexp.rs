@@ -7,13 +7,17 @@
 use proc_macro2::{Delimiter, Spacing, Span, TokenStream, TokenTree};
 
 /// A list with its place behind the head. Columns are 1-based in the text.
-pub fn list<S: AsRef<str>>(head: &str, at: Span, parts: impl IntoIterator<Item = S>) -> String {
+pub(crate) fn list<S: AsRef<str>>(
+    head: &str,
+    at: Span,
+    parts: impl IntoIterator<Item = S>,
+) -> String {
     let start = at.start();
     plain(&format!("{head}@{}:{}", start.line, start.column + 1), parts)
 }
 
 /// A list without a place: patterns, arms, parameters.
-pub fn plain<S: AsRef<str>>(head: &str, parts: impl IntoIterator<Item = S>) -> String {
+pub(crate) fn plain<S: AsRef<str>>(head: &str, parts: impl IntoIterator<Item = S>) -> String {
     let mut out = format!("({head}");
     for part in parts {
         out.push(' ');
@@ -24,25 +28,25 @@ pub fn plain<S: AsRef<str>>(head: &str, parts: impl IntoIterator<Item = S>) -> S
 }
 
 /// `((x a) (y b))`
-pub fn named(fields: impl IntoIterator<Item = (String, String)>) -> String {
+pub(crate) fn named(fields: impl IntoIterator<Item = (String, String)>) -> String {
     let fields: Vec<String> =
         fields.into_iter().map(|(name, value)| format!("({name} {value})")).collect();
     format!("({})", fields.join(" "))
 }
 
 /// `(a b c)`
-pub fn names<S: AsRef<str>>(items: impl IntoIterator<Item = S>) -> String {
+pub(crate) fn names<S: AsRef<str>>(items: impl IntoIterator<Item = S>) -> String {
     let items: Vec<String> = items.into_iter().map(|s| s.as_ref().to_string()).collect();
     format!("({})", items.join(" "))
 }
 
 /// A string in double quotes.
-pub fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n"))
 }
 
 /// How deep the lists of a text nest.
-pub fn depth(text: &str) -> usize {
+pub(crate) fn depth(text: &str) -> usize {
     let (mut depth, mut deepest, mut in_string, mut escaped) = (0_usize, 0, false, false);
     for c in text.bytes() {
         match c {
@@ -62,7 +66,7 @@ pub fn depth(text: &str) -> usize {
 
 /// Tokens as a person would write them on one line: `&V`, `Value + Ord`, `Option<(V, Phase)>`.
 /// Types and bounds only.
-pub fn tidy(tokens: TokenStream) -> String {
+pub(crate) fn tidy(tokens: TokenStream) -> String {
     let mut out = String::new();
     write_tidy(tokens, &mut out);
     out

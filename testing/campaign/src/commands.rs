@@ -24,7 +24,7 @@ const COMMAND: &str = "cargo run --release -p heardof-campaign --";
 type Failure = Box<dyn Error>;
 
 #[derive(Subcommand, Debug)]
-pub enum Command {
+pub(crate) enum Command {
     /// Compile random algorithms with rustc, and compare them with the reader and the evaluator.
     ///
     /// The reader must refuse what rustc refuses, the macros must describe the algorithm that the
@@ -135,7 +135,7 @@ pub enum Command {
 }
 
 #[derive(Args, Debug)]
-pub struct Common {
+pub(crate) struct Common {
     /// The first seed.
     #[arg(long, default_value_t = 0)]
     seed: u64,
@@ -151,7 +151,7 @@ pub struct Common {
 }
 
 impl Command {
-    pub fn run(self) -> Result<ExitCode, Failure> {
+    pub(crate) fn run(self) -> Result<ExitCode, Failure> {
         let report = match self {
             Command::Compile { files, cases, batch, ordinary: true, common }
                 if files.is_empty() =>

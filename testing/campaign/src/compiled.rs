@@ -5,6 +5,7 @@
 //! sources that the reader refuses are only type-checked.
 
 pub mod driver;
+#[allow(unreachable_pub, reason = "an algorithm, as users write one")]
 mod probe;
 mod rustc;
 

@@ -103,12 +103,12 @@ impl Shape {
 }
 
 /// A random text.
-pub fn generate(dice: &mut Dice) -> String {
+pub(crate) fn generate(dice: &mut Dice) -> String {
     source(&Shape::random(dice), dice, claim::spec)
 }
 
 /// A random algorithm with several fields, and many claims that each read a few of them.
-pub fn with_patterns(dice: &mut Dice) -> String {
+pub(crate) fn with_patterns(dice: &mut Dice) -> String {
     let mut shape = Shape::random(dice);
     shape.fields = ["a", "b", "c"].map(|name| (name.to_string(), *dice.one_of(&TYPES))).into();
     source(&shape, dice, patterns::spec)

@@ -6,7 +6,7 @@
 use crate::dice::Dice;
 use crate::tree::{Integer, Node, Part, Role, Source, Ty, code};
 
-pub fn inject_mistake(source: &mut Source, dice: &mut Dice) {
+pub(crate) fn inject_mistake(source: &mut Source, dice: &mut Dice) {
     let other = if dice.percent(85) {
         *dice.one_of(&Integer::STORABLE)
     } else {

@@ -13,7 +13,7 @@ const OPERATORS: [&[&str]; 3] =
 const TRIES: usize = 25;
 
 /// The text with one to three changes, if it can still be read.
-pub fn mutate(text: &str, dice: &mut Dice) -> Option<String> {
+pub(crate) fn mutate(text: &str, dice: &mut Dice) -> Option<String> {
     let (mut text, mut changed) = (text.to_string(), false);
     for _ in 0..*dice.one_of(&[1, 1, 2, 3]) {
         let places = Places::of(&text)?;

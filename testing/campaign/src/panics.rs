@@ -11,7 +11,7 @@ static LAST: Mutex<Option<String>> = Mutex::new(None);
 ///
 /// # Errors
 /// If the work panics.
-pub fn guarded<T>(work: impl FnOnce() -> T) -> Result<T, String> {
+pub(crate) fn guarded<T>(work: impl FnOnce() -> T) -> Result<T, String> {
     let before = take_hook();
     set_hook(Box::new(|info| {
         let mut last = LAST.lock().unwrap_or_else(PoisonError::into_inner);

@@ -7,7 +7,7 @@ use syn::visit::{self, Visit};
 
 /// A part of a text and what stands there instead.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Edit {
+pub(crate) struct Edit {
     /// Bytes of the text.
     pub range: Range<usize>,
     /// What replaces them.
@@ -16,13 +16,13 @@ pub struct Edit {
 
 impl Edit {
     /// Leaves a part out.
-    pub fn without(range: Range<usize>) -> Edit {
+    pub(crate) fn without(range: Range<usize>) -> Edit {
         Edit { range, new: String::new() }
     }
 }
 
 /// The text after some edits that do not overlap.
-pub fn edited(text: &str, edits: &[Edit]) -> String {
+pub(crate) fn edited(text: &str, edits: &[Edit]) -> String {
     let mut edits: Vec<&Edit> = edits.iter().collect();
     edits.sort_by_key(|edit| std::cmp::Reverse(edit.range.start));
     edits.into_iter().fold(text.to_string(), |mut text, edit| {
@@ -33,7 +33,7 @@ pub fn edited(text: &str, edits: &[Edit]) -> String {
 
 /// An expression.
 #[derive(Clone, Debug)]
-pub struct Place {
+pub(crate) struct Place {
     /// Where it is.
     pub range: Range<usize>,
     /// The expressions directly below it.
@@ -46,7 +46,7 @@ pub struct Place {
 
 /// What a text consists of.
 #[derive(Default, Debug)]
-pub struct Places {
+pub(crate) struct Places {
     /// Functions by name, with their attributes.
     pub functions: Vec<(String, Range<usize>)>,
     /// Statements, outer ones first.
@@ -62,7 +62,7 @@ pub struct Places {
 
 impl Places {
     /// The places of a text; none where it is no Rust.
-    pub fn of(text: &str) -> Option<Places> {
+    pub(crate) fn of(text: &str) -> Option<Places> {
         let file = syn::parse_file(text).ok()?;
         let mut places = Places::default();
         places.visit_file(&file);

@@ -51,7 +51,7 @@ impl RewriteKind {
 
 /// A rewrite with its target. It still applies after other parts of the source were removed.
 #[derive(Clone, Debug)]
-pub enum Rewrite {
+pub(crate) enum Rewrite {
     Extract { node: NodeId, into: Kind },
     AliasVariable { node: NodeId, variable: Symbol, shadows: bool },
     AliasType(Ty),
@@ -67,7 +67,7 @@ const MISLEADING_NAMES: [&str; 8] =
 
 impl Rewrite {
     /// A random rewrite that applies to `source`, and its result.
-    pub fn random(source: &Source, dice: &mut Dice) -> (Rewrite, Source) {
+    pub(crate) fn random(source: &Source, dice: &mut Dice) -> (Rewrite, Source) {
         // Renaming always applies, so the loop ends.
         loop {
             let kind = *dice.one_of(&RewriteKind::WEIGHTED);
@@ -79,7 +79,7 @@ impl Rewrite {
         }
     }
 
-    pub fn kind(&self) -> RewriteKind {
+    pub(crate) fn kind(&self) -> RewriteKind {
         match self {
             Rewrite::Extract { .. } => RewriteKind::ExtractHelper,
             Rewrite::AliasVariable { .. } => RewriteKind::AliasVariable,
@@ -173,7 +173,7 @@ impl Rewrite {
     }
 
     /// The rewritten source; `None` if the rewrite does not apply.
-    pub fn apply(&self, original: &Source) -> Option<Source> {
+    pub(crate) fn apply(&self, original: &Source) -> Option<Source> {
         let mut source = original.clone();
         match self {
             Rewrite::Extract { node, into } => extract(&mut source, original.find(*node)?, into),

@@ -12,7 +12,7 @@ use heardof_core::machine::Interpreted;
 const STAYS: usize = 10;
 
 /// The text without most of what is false of two processes.
-pub fn sieve(mut text: String, dice: &mut Dice) -> String {
+pub(crate) fn sieve(mut text: String, dice: &mut Dice) -> String {
     for _ in 0..3 {
         let Ok(algorithm) = read(&text) else { return text };
         let options = Options {

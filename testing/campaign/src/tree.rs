@@ -8,7 +8,7 @@
 mod print;
 mod ty;
 
-pub use ty::{DataType, Integer, Ty, Variant};
+pub(crate) use ty::{DataType, Integer, Ty, Variant};
 
 /// Concatenates text, nodes, types and parts into a list of [`Part`]s.
 macro_rules! code {
@@ -30,7 +30,7 @@ pub struct Source {
 }
 
 /// The name of the state type in every source.
-pub const STATE_NAME: &str = "Case";
+pub(crate) const STATE_NAME: &str = "Case";
 
 /// A declared name. Two variables with the same spelling are two symbols.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -38,7 +38,7 @@ pub struct Symbol(usize);
 
 /// Identifies a node, also after other nodes were added or removed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct NodeId(usize);
+pub(crate) struct NodeId(usize);
 
 #[derive(Clone, Debug)]
 pub struct Declaration {
@@ -83,13 +83,13 @@ pub enum Module {
 
 /// Top-level items that move together.
 #[derive(Clone, Debug)]
-pub struct Item {
+pub(crate) struct Item {
     pub declares: Option<Symbol>,
     pub parts: Vec<Part>,
 }
 
 #[derive(Clone, Debug)]
-pub enum Part {
+pub(crate) enum Part {
     Text(String),
     Declare(Symbol),
     Use(Symbol),
@@ -102,7 +102,7 @@ pub enum Part {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Slot {
+pub(crate) enum Slot {
     /// Among the fields of the state.
     Fields,
     /// Among the fields of the struct literal in `init`.
@@ -113,7 +113,7 @@ pub enum Slot {
 
 /// An expression, a statement or an optional function.
 #[derive(Clone, Debug)]
-pub struct Node {
+pub(crate) struct Node {
     pub id: NodeId,
     pub role: Role,
     pub ty: Ty,
@@ -123,7 +123,7 @@ pub struct Node {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Role {
+pub(crate) enum Role {
     /// An expression that assigns to no outer variable and moves out of none.
     Value,
     /// A variable or a field that may only be borrowed.
@@ -236,13 +236,13 @@ impl std::ops::IndexMut<Symbol> for Source {
 }
 
 impl Part {
-    pub fn node(&self) -> Option<&Node> {
+    pub(crate) fn node(&self) -> Option<&Node> {
         if let Part::Node(node) | Part::Operand(node) = self { Some(node) } else { None }
     }
 }
 
 /// These parts and all parts below them, outer ones first.
-pub fn descendants(parts: &[Part]) -> Vec<&Part> {
+pub(crate) fn descendants(parts: &[Part]) -> Vec<&Part> {
     let (mut found, mut pending): (Vec<&Part>, Vec<&Part>) = (vec![], parts.iter().rev().collect());
     while let Some(part) = pending.pop() {
         found.push(part);
@@ -252,7 +252,7 @@ pub fn descendants(parts: &[Part]) -> Vec<&Part> {
 }
 
 /// Visits these parts and all parts below them, outer ones first.
-pub fn visit_mut(parts: &mut [Part], visit: &mut dyn FnMut(&mut Part)) {
+pub(crate) fn visit_mut(parts: &mut [Part], visit: &mut dyn FnMut(&mut Part)) {
     for part in parts {
         visit(part);
         if let Part::Node(node) | Part::Operand(node) = part {
@@ -262,13 +262,16 @@ pub fn visit_mut(parts: &mut [Part], visit: &mut dyn FnMut(&mut Part)) {
 }
 
 /// The pieces with a separator between them.
-pub fn separated<T: IntoParts>(pieces: impl IntoIterator<Item = T>, separator: &str) -> Vec<Part> {
+pub(crate) fn separated<T: IntoParts>(
+    pieces: impl IntoIterator<Item = T>,
+    separator: &str,
+) -> Vec<Part> {
     let with_separator = |(k, piece): (usize, T)| code![if k == 0 { "" } else { separator }, piece];
     pieces.into_iter().enumerate().flat_map(with_separator).collect()
 }
 
 /// What [`code!`] accepts.
-pub trait IntoParts {
+pub(crate) trait IntoParts {
     fn into_parts(self) -> Vec<Part>;
 }
 

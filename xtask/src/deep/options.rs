@@ -3,7 +3,7 @@
 use crate::arguments::number;
 use std::time::Duration;
 
-pub const HELP: &str = "\
+pub(crate) const HELP: &str = "\
 Runs the tests that are too long for every change.
 
 Usage: cargo run -p xtask -- deep [OPTIONS] [PART]...
@@ -33,7 +33,7 @@ Exit codes: 0 every step passed; 1 a step failed, timed out or did not run; 2 us
 const DEFAULT_LIMIT: Duration = Duration::from_mins(240);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Part {
+pub(crate) enum Part {
     Canaries,
     Campaigns,
     Fuzz,
@@ -56,13 +56,13 @@ impl Part {
         Part::Benches,
     ];
 
-    pub fn name(self) -> String {
+    pub(crate) fn name(self) -> String {
         format!("{self:?}").to_lowercase()
     }
 }
 
 #[derive(Debug)]
-pub struct Options {
+pub(crate) struct Options {
     pub limit: Duration,
     pub profile: String,
     pub seed: u64,
@@ -71,7 +71,7 @@ pub struct Options {
 }
 
 impl Options {
-    pub fn parse(arguments: &[String]) -> Result<Options, String> {
+    pub(crate) fn parse(arguments: &[String]) -> Result<Options, String> {
         let mut options = Options {
             limit: DEFAULT_LIMIT,
             profile: "release".into(),

@@ -62,13 +62,13 @@ const FUZZ_FLAGS: &str = "--cfg fuzzing -Cdebug-assertions -Cpasses=sancov-modul
 /// An input that takes longer is a finding.
 const FUZZ_INPUT_SECONDS: u32 = 60;
 
-pub struct Step {
+pub(crate) struct Step {
     pub part: Part,
     pub name: String,
     pub work: Work,
 }
 
-pub enum Work {
+pub(crate) enum Work {
     /// The later steps of the part run only if this passes.
     Setup(Command),
     Test(Command),
@@ -82,13 +82,13 @@ pub enum Work {
 }
 
 impl Work {
-    pub fn is_search(&self) -> bool {
+    pub(crate) fn is_search(&self) -> bool {
         matches!(self, Work::Fuzz(_) | Work::Batches { .. })
     }
 }
 
 /// The steps of the selected parts. It also writes the files that they need.
-pub fn steps(root: &Path, options: &Options) -> Fallible<Vec<Step>> {
+pub(crate) fn steps(root: &Path, options: &Options) -> Fallible<Vec<Step>> {
     let cargo = Cargo::prepare(root, &options.profile)?;
     let mut steps = vec![];
     for &part in &options.parts {

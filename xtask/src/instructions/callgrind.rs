@@ -14,7 +14,7 @@ const TUNABLES: &str =
 
 /// The totals of a profile, over all threads.
 #[derive(Clone, Copy, Default, PartialEq, Debug)]
-pub struct Counts {
+pub(crate) struct Counts {
     /// In user space.
     pub instructions: u64,
     /// Reallocations count too.
@@ -25,7 +25,7 @@ pub struct Counts {
 
 /// The caller adds the program. Each of its calls of `getppid` dumps the counts since the last one,
 /// to `PROFILE.1`, `PROFILE.2` and so on.
-pub fn command(profile: &Path) -> Command {
+pub(crate) fn command(profile: &Path) -> Command {
     let mut command = Command::new("valgrind");
     command
         .args(["--tool=callgrind", "--quiet", "--collect-systime=yes", "--compress-strings=no"])
@@ -36,7 +36,7 @@ pub fn command(profile: &Path) -> Command {
 }
 
 impl Counts {
-    pub fn read(profile: &Path) -> Fallible<Counts> {
+    pub(crate) fn read(profile: &Path) -> Fallible<Counts> {
         let name = profile.display();
         let text = std::fs::read_to_string(profile).map_err(|error| format!("{name}: {error}"))?;
         Ok(Counts::parse(&text)

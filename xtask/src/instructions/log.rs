@@ -40,7 +40,7 @@ struct Runner {
 }
 
 /// Leaves the profiles in `scratch`.
-pub fn measure(program: PathBuf, scratch: &Path) -> Fallible<Vec<Measured>> {
+pub(crate) fn measure(program: PathBuf, scratch: &Path) -> Fallible<Vec<Measured>> {
     let runner = Runner::new(program, scratch)?;
     let mut measured = vec![];
 

@@ -45,7 +45,7 @@ const CATALOGUE: [&str; 35] = [
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Set {
+pub(crate) enum Set {
     /// The files in `testdata/suite`.
     Protocols,
     /// Algorithms of the catalogue without their proofs, and the files in `testdata/inference`.
@@ -54,13 +54,13 @@ pub enum Set {
 
 /// An algorithm without invariants.
 #[derive(Debug)]
-pub struct Case {
+pub(crate) struct Case {
     pub name: String,
     pub source: String,
 }
 
 /// The cases of a set that have these names, or all without names.
-pub fn select(root: &Path, set: Set, names: &[String]) -> Fallible<Vec<Case>> {
+pub(crate) fn select(root: &Path, set: Set, names: &[String]) -> Fallible<Vec<Case>> {
     let mut cases = match set {
         Set::Protocols => in_directory(&root.join("testdata/suite"))?,
         Set::Catalogue => {

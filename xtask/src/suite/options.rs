@@ -5,7 +5,7 @@ use crate::arguments::number;
 use std::path::PathBuf;
 use std::time::Duration;
 
-pub const HELP: &str = "\
+pub(crate) const HELP: &str = "\
 Measures the inference of invariants: proves and certifies algorithms that have none, and prints a
 Markdown table. It needs GNU time. The files, reports and certificates stay in target/suite.
 
@@ -31,7 +31,7 @@ Exit codes: 0 every algorithm is certified; 1 one is not; 2 usage or environment
 const DEFAULT_LIMIT: Duration = Duration::from_mins(120);
 
 #[derive(Debug)]
-pub struct Options {
+pub(crate) struct Options {
     pub set: Set,
     pub names: Vec<String>,
     pub program: Option<PathBuf>,
@@ -41,7 +41,7 @@ pub struct Options {
 }
 
 impl Options {
-    pub fn parse(arguments: &[String]) -> Result<Options, String> {
+    pub(crate) fn parse(arguments: &[String]) -> Result<Options, String> {
         let mut options = Options {
             set: Set::Protocols,
             names: vec![],

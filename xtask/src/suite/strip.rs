@@ -6,7 +6,7 @@
 const MARKS: [&str; 5] = ["#[invariant", "#[lemma", "#[liveness", "#[progress", "#[termination"];
 
 /// The source without these functions and their comments. It must be formatted by rustfmt.
-pub fn without_proof(source: &str) -> String {
+pub(crate) fn without_proof(source: &str) -> String {
     let mut kept: Vec<&str> = vec![];
     let mut lines = source.lines();
     while let Some(line) = lines.next() {

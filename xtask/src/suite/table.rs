@@ -3,16 +3,16 @@
 
 use std::fmt;
 
-pub const HEAD: &str = "\
+pub(crate) const HEAD: &str = "\
 | algorithm | verdict | inferred functions | CPU seconds | ratio to `prove raft` | peak memory, MiB |
 |---|---|--:|--:|--:|--:|";
 
 /// The format in which GNU time writes a [`Usage`].
-pub const USAGE_FORMAT: &str = "%U %S %M";
+pub(crate) const USAGE_FORMAT: &str = "%U %S %M";
 
 /// The resources of a command and its child processes.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub struct Usage {
+pub(crate) struct Usage {
     pub cpu_seconds: f64,
     /// Of the largest process.
     pub peak_kib: f64,
@@ -20,7 +20,7 @@ pub struct Usage {
 
 impl Usage {
     /// Reads the last line. An earlier one has the exit code, unless that is 0.
-    pub fn parse(text: &str) -> Option<Usage> {
+    pub(crate) fn parse(text: &str) -> Option<Usage> {
         let mut numbers = text.lines().last()?.split(' ').map(|word| word.parse::<f64>().ok());
         let cpu_seconds = numbers.next()?? + numbers.next()??;
         Some(Usage { cpu_seconds, peak_kib: numbers.next()?? })
@@ -28,7 +28,7 @@ impl Usage {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Verdict {
+pub(crate) enum Verdict {
     Certified,
     /// Proved, but `certify --complete` has not accepted a proof.
     Uncertified,
@@ -53,14 +53,14 @@ impl fmt::Display for Verdict {
 }
 
 /// The result for one algorithm.
-pub struct Row {
+pub(crate) struct Row {
     pub verdict: Verdict,
     /// The number of inferred functions, and the resources of `prove`, if it has ended.
     pub figures: Option<(usize, Usage)>,
 }
 
 impl Row {
-    pub fn text(&self, name: &str, raft: Usage) -> String {
+    pub(crate) fn text(&self, name: &str, raft: Usage) -> String {
         let figures = match self.figures {
             Some((functions, Usage { cpu_seconds, peak_kib })) => {
                 let ratio = cpu_seconds / raft.cpu_seconds;
@@ -73,7 +73,7 @@ impl Row {
 }
 
 /// The sentences below the table.
-pub fn summary(rows: &[Row], raft: Usage) -> String {
+pub(crate) fn summary(rows: &[Row], raft: Usage) -> String {
     let certified = rows.iter().filter(|row| row.verdict == Verdict::Certified).count();
     let measured = rows.iter().filter_map(|row| row.figures);
     let total = measured.fold(0.0, |total, (_, usage)| total + usage.cpu_seconds);

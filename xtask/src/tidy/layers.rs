@@ -10,7 +10,7 @@ use toml::{Table, Value};
 const SELF_CONTAINED: [&str; 4] = ["crates/builtins", "crates/core", "crates/ir", "crates/model"];
 
 /// The findings in one manifest.
-pub fn check(file: &str, manifest: &str, architecture: &str) -> Vec<Finding> {
+pub(crate) fn check(file: &str, manifest: &str, architecture: &str) -> Vec<Finding> {
     let folder = file.trim_end_matches("/Cargo.toml");
     if !["crates", "algorithms"].iter().any(|published| folder.starts_with(published)) {
         return vec![];

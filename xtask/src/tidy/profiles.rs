@@ -18,7 +18,7 @@ const COLD: &str = "annotate-snippets axum axum-core clap_builder clap_complete 
     indicatif rcgen strsim time toml toml_parser winnow yasna";
 
 /// The findings in one manifest.
-pub fn check(file: &str, manifest: &str) -> Vec<Finding> {
+pub(crate) fn check(file: &str, manifest: &str) -> Vec<Finding> {
     let finding = |line, what| Finding { file: file.into(), line, what };
     let table: Table = match manifest.parse() {
         Ok(table) => table,

@@ -16,7 +16,7 @@ const PROGRAM: &str = "algorithms/catalogue/Cargo.toml";
 const EXEMPT: &str = "heardof_algorithms ";
 
 /// The findings in the workspace.
-pub fn check(root: &Path) -> Fallible<Vec<Finding>> {
+pub(crate) fn check(root: &Path) -> Fallible<Vec<Finding>> {
     // This is what `cargo run` builds.
     let of_program = libraries(root, &["build", "--bin=heardof"])?;
     Ok(findings(&of_program, &libraries(root, &["test"])?))

@@ -13,7 +13,7 @@ use syn::{Attribute, UseTree};
 type Path = Vec<String>;
 
 /// The findings in these files, given by name and text.
-pub fn check(sources: &[(String, String)]) -> Vec<Finding> {
+pub(crate) fn check(sources: &[(String, String)]) -> Vec<Finding> {
     let mut project = Project::default();
     for (file, text) in sources {
         let Some((folder, inside)) = file.split_once("/src/") else { continue };

@@ -1,5 +1,7 @@
 //! Compiled algorithms do what their texts say.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod cases;
 mod compiled;
 mod differential;

@@ -92,8 +92,7 @@ fn obstacle(problem: Problem) -> Option<String> {
 
     let solver = locate(&Choice::Z3).expect("the test has found the solver");
     let settings = Settings { solver, seed: 0, timeout: Duration::from_secs(3), threads: 1 };
-    let mut shortcuts = Shortcuts::default();
-    shortcuts.stop_at_refutation = true;
+    let shortcuts = Shortcuts { stop_at_refutation: true, ..Shortcuts::default() };
     let mut proofs = vec![];
     prove_each(&[problem], &settings, shortcuts, &|_, _| (), &mut |_, found| proofs = found)
         .expect("the solver runs");

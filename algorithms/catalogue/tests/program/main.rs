@@ -1,5 +1,7 @@
 //! The program `heardof`, as a user runs it.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod as_written;
 mod bad_input;
 mod certificates;

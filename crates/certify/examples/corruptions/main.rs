@@ -17,6 +17,8 @@
 //! Exit codes: 0 every corruption that counts was rejected; 1 one was accepted, and it is shown; 2
 //! usage or environment.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod corrupt;
 #[path = "../../tests/support/solvers.rs"]
 mod solvers;

@@ -15,7 +15,7 @@ use heardof_core::machine::Stuck;
 use std::collections::BTreeMap;
 
 /// The states before one round.
-pub struct Layer {
+pub(crate) struct Layer {
     pub set: Diagram,
     pub round: usize,
     /// For each process, the words that it has in some state.
@@ -24,7 +24,7 @@ pub struct Layer {
 
 /// The lenses of one exploration.
 #[derive(Default)]
-pub struct Claims {
+pub(crate) struct Claims {
     by_spec: BTreeMap<usize, Lens>,
     of_limits: Option<Lens>,
 }
@@ -34,7 +34,7 @@ type Test<'a> = &'a dyn Fn(&mut Tools<'_, '_, '_>, &[u32]) -> Result<bool, Stuck
 
 impl Claims {
     /// A row of the layer in which a property or an invariant is false, or panics.
-    pub fn violation(
+    pub(crate) fn violation(
         &mut self,
         tools: &mut Tools<'_, '_, '_>,
         layer: &Layer,
@@ -52,7 +52,7 @@ impl Claims {
     }
 
     /// A row of the layer that satisfies a `#[sometimes]` function.
-    pub fn example(
+    pub(crate) fn example(
         &mut self,
         tools: &mut Tools<'_, '_, '_>,
         layer: &Layer,
@@ -83,7 +83,7 @@ impl Claims {
     }
 
     /// The states of `set`, which is before `round`, that are within the limits of the adversary.
-    pub fn admitted(
+    pub(crate) fn admitted(
         &mut self,
         tools: &mut Tools<'_, '_, '_>,
         set: Diagram,

@@ -6,19 +6,19 @@ use crate::explore::{Halt, Reach};
 use crate::limits::Signals;
 
 /// Combining one way of a process with one result of the processes after it.
-pub const COMBINATION: u64 = 60;
+pub(crate) const COMBINATION: u64 = 60;
 
 /// Sorting or copying one edge.
-pub const EDGE: u64 = 15;
+pub(crate) const EDGE: u64 = 15;
 
 /// Finding or making one node.
-pub const NODE: u64 = 100;
+pub(crate) const NODE: u64 = 100;
 
 /// Judging one combination of classes, if its verdict is cached.
-pub const ROW: u64 = 150;
+pub(crate) const ROW: u64 = 150;
 
 /// What counts as one successor in a [budget](crate::explore::Budget).
-pub const SUCCESSOR: u64 = 500;
+pub(crate) const SUCCESSOR: u64 = 500;
 
 /// The work between two looks at the signals.
 const POLL_INTERVAL: u64 = 100 * SUCCESSOR;
@@ -28,7 +28,7 @@ const EDGES_PER_STATE: u64 = 2;
 
 /// Why the diagrams do not go on.
 #[derive(Debug)]
-pub enum Stop {
+pub(crate) enum Stop {
     /// They have had their work. They can continue with more.
     Allowance,
     /// They cannot decide the exploration.
@@ -38,7 +38,7 @@ pub enum Stop {
 }
 
 /// Counts work, and enforces the limits on it.
-pub struct Effort<'a> {
+pub(crate) struct Effort<'a> {
     signals: Signals<'a>,
     reach: Reach<'a>,
     spent: u64,
@@ -49,22 +49,22 @@ pub struct Effort<'a> {
 
 impl<'a> Effort<'a> {
     /// Continues from the work that was `spent`.
-    pub fn new(signals: Signals<'a>, reach: Reach<'a>, spent: u64) -> Effort<'a> {
+    pub(crate) fn new(signals: Signals<'a>, reach: Reach<'a>, spent: u64) -> Effort<'a> {
         Effort { signals, reach, spent, reported: spent, allowance: u64::MAX }
     }
 
     /// Sets the most work, including that so far.
-    pub fn allow(&mut self, allowance: u64) {
+    pub(crate) fn allow(&mut self, allowance: u64) {
         self.allowance = allowance.max(self.spent);
     }
 
     /// The work so far. A step that exceeds the allowance counts exactly up to it.
-    pub fn spent(&self) -> u64 {
+    pub(crate) fn spent(&self) -> u64 {
         self.spent.min(self.allowance)
     }
 
     #[inline]
-    pub fn spend(&mut self, work: u64) -> Result<(), Stop> {
+    pub(crate) fn spend(&mut self, work: u64) -> Result<(), Stop> {
         self.spent += work;
         if self.spent > self.allowance {
             Err(Stop::Allowance)
@@ -77,7 +77,7 @@ impl<'a> Effort<'a> {
 
     /// Fails if so many edges take more memory than the limit on states allows.
     #[inline]
-    pub fn hold(&self, edges: usize) -> Result<(), Stop> {
+    pub(crate) fn hold(&self, edges: usize) -> Result<(), Stop> {
         if edges as u64 / EDGES_PER_STATE > self.reach.states {
             return Err(Stop::NeedsRows);
         }

@@ -16,7 +16,7 @@ use crate::options::MAX_N;
 use std::ops::Range;
 
 /// The successors of `set`. Their words are those of [`Moves::outcomes`].
-pub fn successors(
+pub(crate) fn successors(
     tools: &mut Tools<'_, '_, '_>,
     moves: &mut Moves<'_>,
     set: &Diagram,
@@ -25,7 +25,7 @@ pub fn successors(
 }
 
 /// The words of a state of `set` that has the successor `target`.
-pub fn predecessor(
+pub(crate) fn predecessor(
     tools: &mut Tools<'_, '_, '_>,
     moves: &mut Moves<'_>,
     set: &Diagram,

@@ -21,7 +21,7 @@ const SAMPLED_RESTARTS: usize = 3;
 
 /// What is to be explored.
 #[derive(Clone, Copy)]
-pub struct Task<'a> {
+pub(crate) struct Task<'a> {
     /// One for each round of the phase.
     pub rules: &'a [Numbered],
     /// They satisfy `#[initial]`.
@@ -46,7 +46,7 @@ enum Sought {
 }
 
 /// A search that has begun.
-pub struct Layers<'a> {
+pub(crate) struct Layers<'a> {
     task: Task<'a>,
     start: Vec<u32>,
     firsts: Vec<u32>,
@@ -70,7 +70,7 @@ pub struct Layers<'a> {
 
 /// The states of each layer, without a look at the specification; `None` if rows are needed, or a
 /// step is stuck.
-pub fn states_by_layer(
+pub(crate) fn states_by_layer(
     stepper: &mut Stepper<'_>,
     judge: &mut Judge<'_>,
     rules: &[Numbered],
@@ -93,7 +93,7 @@ pub fn states_by_layer(
 }
 
 impl<'a> Layers<'a> {
-    pub fn new(stepper: &mut Stepper<'_>, task: Task<'a>) -> Result<Layers<'a>, Halt> {
+    pub(crate) fn new(stepper: &mut Stepper<'_>, task: Task<'a>) -> Result<Layers<'a>, Halt> {
         let (start, firsts) =
             stepper.start(task.inputs).map_err(|why| Halt::Function("init", why))?;
         Ok(Layers {
@@ -116,7 +116,7 @@ impl<'a> Layers<'a> {
 
     /// Continues to the end. `allowance` is the work that it may have done when it has expanded
     /// layers with so many states. The judge has begun with these first states.
-    pub fn finish(
+    pub(crate) fn finish(
         &mut self,
         stepper: &mut Stepper<'_>,
         judge: &mut Judge<'_>,

@@ -13,7 +13,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::step::{Observer, Rows};
 
 /// What some formulas see of a process.
-pub struct Lens {
+pub(crate) struct Lens {
     /// All fields that they read.
     fields: Fields,
     /// The atoms that read one state, and the fields that matter besides them.
@@ -21,19 +21,19 @@ pub struct Lens {
 }
 
 /// For each process and word, the word of a state that looks the same.
-pub struct Classes(Vec<FastMap<u32, u32>>);
+pub(crate) struct Classes(Vec<FastMap<u32, u32>>);
 
 impl Classes {
     /// The representative of a word, whatever its mark.
     #[inline]
-    pub fn of(&self, p: usize, word: u32) -> u32 {
+    pub(crate) fn of(&self, p: usize, word: u32) -> u32 {
         self.0[p][&(word & !VIOLATES)]
     }
 }
 
 impl Lens {
     /// For the functions `specs` of one state, and for code that reads the `further` fields.
-    pub fn new(tools: &Tools<'_, '_, '_>, specs: &[usize], further: Fields) -> Lens {
+    pub(crate) fn new(tools: &Tools<'_, '_, '_>, specs: &[usize], further: Fields) -> Lens {
         let fields =
             specs.iter().map(|spec| tools.judge.fields(*spec)).fold(further, Fields::union);
         let atoms = Observer::new(tools.stepper, specs).map(|mut observer| {
@@ -44,12 +44,12 @@ impl Lens {
     }
 
     /// For parts of the function `spec`, which its atoms do not determine.
-    pub fn of_fields(tools: &Tools<'_, '_, '_>, spec: usize) -> Lens {
+    pub(crate) fn of_fields(tools: &Tools<'_, '_, '_>, spec: usize) -> Lens {
         Lens { fields: tools.judge.fields(spec), atoms: None }
     }
 
     /// The classes of the `words` of each process, before `round`.
-    pub fn classes(
+    pub(crate) fn classes(
         &mut self,
         tools: &mut Tools<'_, '_, '_>,
         words: &[Vec<u32>],

@@ -14,16 +14,16 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// The number of a list of messages or of words.
-pub type List = u32;
+pub(crate) type List = u32;
 
 /// Set in an outcome whose step violates a property. [`STUCK`] has it too.
-pub const VIOLATES: u32 = 1 << 31;
+pub(crate) const VIOLATES: u32 = 1 << 31;
 
 /// In the place of a message: its sender has halted.
 const HALTED: u32 = u32::MAX;
 
 /// What all parts of a search on diagrams work with.
-pub struct Tools<'a, 'm, 'j> {
+pub(crate) struct Tools<'a, 'm, 'j> {
     pub stepper: &'a mut Stepper<'m>,
     pub judge: &'a mut Judge<'j>,
     pub effort: Effort<'a>,
@@ -35,7 +35,7 @@ pub struct Tools<'a, 'm, 'j> {
 
 impl Tools<'_, '_, '_> {
     /// The row before `round` that begins with these words.
-    pub fn row(&self, words: &[u32], round: usize) -> Vec<u32> {
+    pub(crate) fn row(&self, words: &[u32], round: usize) -> Vec<u32> {
         let mut row = self.start.clone();
         row[..words.len()].copy_from_slice(words);
         row[self.stepper.set.n] = round as u32;
@@ -74,7 +74,7 @@ enum Activity {
 }
 
 /// The moves of the processes of one layer.
-pub struct Moves<'a> {
+pub(crate) struct Moves<'a> {
     pub lists: Slices<u32>,
     rule: &'a Numbered,
     round: usize,
@@ -96,7 +96,7 @@ pub struct Moves<'a> {
 
 impl<'a> Moves<'a> {
     /// The moves in `round` of processes that have these `words`.
-    pub fn new(
+    pub(crate) fn new(
         stepper: &mut Stepper<'_>,
         rule: &'a Numbered,
         round: usize,
@@ -166,24 +166,24 @@ impl<'a> Moves<'a> {
 
     /// The ways of process `p` in the state `word`, which is one of those of the layer.
     #[inline]
-    pub fn ways(&self, p: usize, word: u32) -> Range<u32> {
+    pub(crate) fn ways(&self, p: usize, word: u32) -> Range<u32> {
         self.ranges[p][&word].clone()
     }
 
     #[inline]
-    pub fn messages(&self, way: u32) -> List {
+    pub(crate) fn messages(&self, way: u32) -> List {
         self.ways[way as usize].messages
     }
 
     /// Each process, with the words in which its restart was found to change more than ghost fields.
-    pub fn restarts(&self) -> impl Iterator<Item = (usize, u32)> {
+    pub(crate) fn restarts(&self) -> impl Iterator<Item = (usize, u32)> {
         self.restarts.iter().copied()
     }
 
     /// The next words of a process that gets these messages from the earlier and the later ones.
     /// There is at least one. It may be [`STUCK`], or have the mark [`VIOLATES`].
     #[inline]
-    pub fn outcomes(
+    pub(crate) fn outcomes(
         &mut self,
         tools: &mut Tools<'_, '_, '_>,
         way: u32,

@@ -10,13 +10,13 @@ use crate::injected_bug::{Bug, injected};
 use crate::step::distinct;
 
 /// The number of a node.
-pub type Node = u32;
+pub(crate) type Node = u32;
 
 /// No suffix at all. No edge leads to it.
-pub const NOTHING: Node = u32::MAX;
+pub(crate) const NOTHING: Node = u32::MAX;
 
 /// The suffix after the last process.
-pub const END: Node = 0;
+pub(crate) const END: Node = 0;
 
 /// A word and the node after it. Edges are ordered by their words.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -46,10 +46,10 @@ impl From<Edge> for u64 {
 }
 
 /// What becomes of the word of a process; `None`: rows with it are left out.
-pub type Mapping<'a> = &'a dyn Fn(usize, u32) -> Option<u32>;
+pub(crate) type Mapping<'a> = &'a dyn Fn(usize, u32) -> Option<u32>;
 
 /// Makes the nodes of one diagram.
-pub struct Builder {
+pub(crate) struct Builder {
     nodes: Slices<Edge>,
     /// Sorted lists of nodes, and the union of each.
     operands: Slices<Node>,
@@ -66,7 +66,11 @@ impl Default for Builder {
 
 impl Builder {
     /// The node of the suffixes that begin with one of these edges, which may share words.
-    pub fn node(&mut self, mut edges: Vec<Edge>, effort: &mut Effort<'_>) -> Result<Node, Stop> {
+    pub(crate) fn node(
+        &mut self,
+        mut edges: Vec<Edge>,
+        effort: &mut Effort<'_>,
+    ) -> Result<Node, Stop> {
         effort.spend(effort::NODE + effort::EDGE * edges.len() as u64)?;
         effort.hold(self.nodes.items() + self.operands.items() + edges.len())?;
         edges.retain(|edge| edge.child() != NOTHING);
@@ -88,7 +92,7 @@ impl Builder {
 
     /// The union of some distinct nodes of one level, in ascending order.
     #[inline]
-    pub fn union(&mut self, nodes: &[Node], effort: &mut Effort<'_>) -> Result<Node, Stop> {
+    pub(crate) fn union(&mut self, nodes: &[Node], effort: &mut Effort<'_>) -> Result<Node, Stop> {
         if let [only] = nodes {
             return Ok(*only);
         }
@@ -106,7 +110,7 @@ impl Builder {
     }
 
     /// The set of `root`.
-    pub fn finish(self, root: Node) -> Diagram {
+    pub(crate) fn finish(self, root: Node) -> Diagram {
         Diagram { nodes: self.nodes, root }
     }
 
@@ -134,20 +138,24 @@ impl Builder {
 
 /// Which rows a [selection](Diagram::select) keeps.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Keep {
+pub(crate) enum Keep {
     Members,
     Others,
 }
 
 /// A set of rows of one length.
-pub struct Diagram {
+pub(crate) struct Diagram {
     nodes: Slices<Edge>,
     root: Node,
 }
 
 impl Diagram {
     /// The set of the rows that follow each other in `rows`, in ascending order.
-    pub fn of_rows(rows: &[u32], width: usize, effort: &mut Effort<'_>) -> Result<Diagram, Stop> {
+    pub(crate) fn of_rows(
+        rows: &[u32],
+        width: usize,
+        effort: &mut Effort<'_>,
+    ) -> Result<Diagram, Stop> {
         fn add(
             builder: &mut Builder,
             rows: &[&[u32]],
@@ -169,21 +177,21 @@ impl Diagram {
         Ok(builder.finish(root))
     }
 
-    pub fn root(&self) -> Node {
+    pub(crate) fn root(&self) -> Node {
         self.root
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.root == NOTHING
     }
 
     /// The edges that it stores.
-    pub fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         self.nodes.items()
     }
 
     #[inline]
-    pub fn edges(&self, node: Node) -> &[Edge] {
+    pub(crate) fn edges(&self, node: Node) -> &[Edge] {
         if node == NOTHING { &[] } else { self.nodes.get(node) }
     }
 
@@ -202,7 +210,7 @@ impl Diagram {
     }
 
     /// For each process, the words that it has in some row.
-    pub fn words(&self) -> Vec<Vec<u32>> {
+    pub(crate) fn words(&self) -> Vec<Vec<u32>> {
         let words = |nodes: Vec<Node>| {
             let edges = nodes.iter().flat_map(|node| self.edges(*node));
             distinct(edges.map(|edge| edge.word()).collect())
@@ -211,7 +219,7 @@ impl Diagram {
     }
 
     /// The number of its rows. It saturates.
-    pub fn count(&self) -> u128 {
+    pub(crate) fn count(&self) -> u128 {
         let mut counts = vec![0; self.nodes.len()];
         counts[END as usize] = 1;
         for node in self.levels().into_iter().rev().flatten() {
@@ -222,14 +230,18 @@ impl Diagram {
     }
 
     /// The rows with each word mapped.
-    pub fn map(&self, mapping: Mapping<'_>, effort: &mut Effort<'_>) -> Result<Diagram, Stop> {
+    pub(crate) fn map(
+        &self,
+        mapping: Mapping<'_>,
+        effort: &mut Effort<'_>,
+    ) -> Result<Diagram, Stop> {
         let mut builder = Builder::default();
         let root = builder.add(self, mapping, effort)?;
         Ok(builder.finish(root))
     }
 
     /// The rows of both.
-    pub fn union(&self, other: &Diagram, effort: &mut Effort<'_>) -> Result<Diagram, Stop> {
+    pub(crate) fn union(&self, other: &Diagram, effort: &mut Effort<'_>) -> Result<Diagram, Stop> {
         let mut builder = Builder::default();
         let mut roots = vec![];
         for set in [self, other].into_iter().filter(|set| !set.is_empty()) {
@@ -241,7 +253,7 @@ impl Diagram {
     }
 
     /// The rows whose images under `class` are members of `other`, or the remaining ones.
-    pub fn select(
+    pub(crate) fn select(
         &self,
         keep: Keep,
         other: &Diagram,
@@ -255,7 +267,7 @@ impl Diagram {
     }
 
     /// A row in which each word passes the test for its process.
-    pub fn find(&self, test: &dyn Fn(usize, u32) -> bool) -> Option<Vec<u32>> {
+    pub(crate) fn find(&self, test: &dyn Fn(usize, u32) -> bool) -> Option<Vec<u32>> {
         // For each node with such a suffix: its first edge.
         let mut ways: Vec<Option<Edge>> = vec![None; self.nodes.len()];
         for (p, nodes) in self.levels().iter().enumerate().rev() {
@@ -273,7 +285,7 @@ impl Diagram {
 
     /// Writes each row to the start of `row`, in ascending order, until `test` accepts one. Returns
     /// whether it has.
-    pub fn any(
+    pub(crate) fn any(
         &self,
         row: &mut [u32],
         test: &mut dyn FnMut(&[u32]) -> Result<bool, Stop>,

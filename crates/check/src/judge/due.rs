@@ -14,7 +14,7 @@ use std::cell::RefCell;
 
 /// Functions that are due together, so that one table answers for all their conjuncts on one
 /// process, and one for those on two.
-pub struct Together {
+pub(crate) struct Together {
     /// The functions.
     pub specs: Vec<usize>,
     /// The tables of the conjuncts on one process, on one and the coordinator, and on two, if there
@@ -29,7 +29,7 @@ pub struct Together {
 }
 
 /// The properties of a step by one round.
-pub struct Steps {
+pub(crate) struct Steps {
     /// The functions.
     pub specs: Vec<usize>,
     /// All of them speak of each process by itself: then a step needs a look only if some process
@@ -41,7 +41,7 @@ pub struct Steps {
 impl Together {
     /// Whether nothing has to be looked up.
     #[inline]
-    pub fn is_settled(&self) -> bool {
+    pub(crate) fn is_settled(&self) -> bool {
         self.tables.iter().all(Option::is_none) && self.only_pair.is_none() && self.whole.is_empty()
     }
 }
@@ -49,7 +49,7 @@ impl Together {
 impl Judge<'_> {
     /// These functions, due before round `k`, taken together. There is one set of functions for
     /// each round.
-    pub fn together(&self, k: usize, specs: Vec<usize>) -> Together {
+    pub(crate) fn together(&self, k: usize, specs: Vec<usize>) -> Together {
         let after_all = self.tables[self.parts.len()] + 1;
         let table = |n: usize| {
             let parts = specs
@@ -76,7 +76,7 @@ impl Judge<'_> {
     }
 
     /// What remains of `due`, before round `k`, in the successors of states that satisfy `before`.
-    pub fn after(
+    pub(crate) fn after(
         &self,
         stepper: &Stepper<'_>,
         k: usize,
@@ -104,14 +104,14 @@ impl Judge<'_> {
     }
 
     /// These properties of a step, taken together.
-    pub fn steps(&self, specs: Vec<usize>) -> Steps {
+    pub(crate) fn steps(&self, specs: Vec<usize>) -> Steps {
         let are_local = specs.iter().all(|spec| self.steps[*spec].is_some());
         Steps { specs, are_local, recent: Default::default() }
     }
 
     /// What remains of `due`, for round `k`, after steps that satisfy `before`. If neither round
     /// changes what a property reads, it sees the same pair of equal states again.
-    pub fn steps_after(
+    pub(crate) fn steps_after(
         &self,
         stepper: &Stepper<'_>,
         k: usize,
@@ -127,7 +127,7 @@ impl Judge<'_> {
     }
 
     /// Whether the round before round `k` may change the verdict on a function of one state.
-    pub fn may_change_before(&self, stepper: &Stepper<'_>, spec: usize, k: usize) -> bool {
+    pub(crate) fn may_change_before(&self, stepper: &Stepper<'_>, spec: usize, k: usize) -> bool {
         let time = if k == 0 { PHASE.union(ROUND) } else { ROUND };
         self.may_change(stepper, spec, stepper.written_before(k), time)
     }

@@ -10,13 +10,13 @@ use crate::step::Stepper;
 
 /// A row, and the exploration that it belongs to.
 #[derive(Clone, Copy, Default)]
-pub struct Recent {
+pub(crate) struct Recent {
     exploration: Option<u64>,
     row: [u32; MAX_N + 2],
 }
 
 /// How a row differs from a recent one.
-pub struct Changes {
+pub(crate) struct Changes {
     /// The processes for which nothing is known.
     unknown: u64,
     /// The other processes that differ, and their fields that do.
@@ -27,7 +27,7 @@ pub struct Changes {
 impl Recent {
     /// Makes `row` the recent one.
     #[inline]
-    pub fn set(&mut self, exploration: u64, row: &[u32]) {
+    pub(crate) fn set(&mut self, exploration: u64, row: &[u32]) {
         self.exploration = Some(exploration);
         self.row.iter_mut().zip(row).for_each(|(kept, word)| *kept = *word);
     }
@@ -35,7 +35,7 @@ impl Recent {
     /// What has changed for the processes that follow the text. Nothing is known in another
     /// exploration or round, or with another kernel.
     #[inline]
-    pub fn changes(&self, stepper: &Stepper<'_>, exploration: u64, row: &[u32]) -> Changes {
+    pub(crate) fn changes(&self, stepper: &Stepper<'_>, exploration: u64, row: &[u32]) -> Changes {
         let n = stepper.set.n;
         let mut changes = Changes { unknown: 0, changed: 0, fields: [Fields::NONE; MAX_N] };
         if self.exploration != Some(exploration)
@@ -57,7 +57,7 @@ impl Recent {
 impl Changes {
     /// The processes in which one of `fields` may differ, as a mask.
     #[inline]
-    pub fn touching(&self, fields: Fields) -> u64 {
+    pub(crate) fn touching(&self, fields: Fields) -> u64 {
         let touched = members(self.changed).filter(|p| self.fields[*p].intersects(fields));
         touched.fold(self.unknown, |mask, p| mask | 1 << p)
     }

@@ -11,15 +11,15 @@ use heardof_core::machine::Stuck;
 const KEPT: usize = 1 << 20;
 
 /// A part of a formula, for certain processes, and their words.
-pub type Key = (u64, u64);
+pub(crate) type Key = (u64, u64);
 
 /// The class of a process that is interchangeable with others.
-pub const EVERYBODY: u32 = 0xffff;
+pub(crate) const EVERYBODY: u32 = 0xffff;
 /// The class of the second process of a pair when it is the first.
-pub const SAME: u32 = 0xfffe;
+pub(crate) const SAME: u32 = 0xfffe;
 
 /// The key of a verdict of `table` on processes of these classes with these words.
-pub fn key(table: usize, classes: (u32, u32), words: (u32, u32)) -> Key {
+pub(crate) fn key(table: usize, classes: (u32, u32), words: (u32, u32)) -> Key {
     (
         (table as u64) << 32 | u64::from(classes.0) << 16 | u64::from(classes.1),
         u64::from(words.0) << 32 | u64::from(words.1),
@@ -31,7 +31,7 @@ const ANY: u32 = u32::MAX;
 
 /// All verdicts.
 #[derive(Default)]
-pub struct Verdicts {
+pub(crate) struct Verdicts {
     firsts: Interner<Vec<u32>>,
     /// The number of the present first states.
     first: u32,
@@ -44,7 +44,7 @@ pub struct Verdicts {
 
 impl Verdicts {
     /// From now on these are the first states: equal ones, equal verdicts.
-    pub fn begin(&mut self, firsts: Vec<u32>) {
+    pub(crate) fn begin(&mut self, firsts: Vec<u32>) {
         if self.pages.iter().map(FastMap::len).sum::<usize>() > KEPT {
             // Verdicts on whole formulas refer to the numbers of first states.
             *self = Verdicts { firsts: std::mem::take(&mut self.firsts), ..Verdicts::default() };
@@ -53,13 +53,13 @@ impl Verdicts {
     }
 
     /// The number of the present first states.
-    pub fn firsts(&self) -> u32 {
+    pub(crate) fn firsts(&self) -> u32 {
         self.first
     }
 
     /// The page of each [`Scope`](crate::footprint::Scope) in a round.
     #[inline]
-    pub fn pages(&mut self, round: usize) -> [usize; 3] {
+    pub(crate) fn pages(&mut self, round: usize) -> [usize; 3] {
         if let Some((_, pages)) = self.last.filter(|(last, _)| *last == round) {
             return pages;
         }
@@ -72,18 +72,18 @@ impl Verdicts {
 
     /// The verdict under a key of a page, if known.
     #[inline]
-    pub fn get(&self, (page, key): (usize, Key)) -> Option<bool> {
+    pub(crate) fn get(&self, (page, key): (usize, Key)) -> Option<bool> {
         self.pages[page].get(&key).copied()
     }
 
     /// Keeps a verdict.
-    pub fn keep(&mut self, (page, key): (usize, Key), verdict: bool) {
+    pub(crate) fn keep(&mut self, (page, key): (usize, Key), verdict: bool) {
         self.pages[page].insert(key, verdict);
     }
 
     /// The verdict under a key of a page. If it is not known, `evaluate` gives it.
     #[inline]
-    pub fn get_or(
+    pub(crate) fn get_or(
         &mut self,
         at: (usize, Key),
         evaluate: impl FnOnce() -> Result<bool, Stuck>,

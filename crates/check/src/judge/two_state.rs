@@ -11,7 +11,7 @@ use heardof_core::machine::Stuck;
 
 impl Judge<'_> {
     /// Whether all of `steps` hold of a step; `new` has its processes in the order of `old`.
-    pub fn all_steps_hold(
+    pub(crate) fn all_steps_hold(
         &mut self,
         stepper: &mut Stepper<'_>,
         steps: &mut Steps,
@@ -41,7 +41,7 @@ impl Judge<'_> {
     }
 
     /// Whether a two-state property holds of a step; `new` has its processes in the order of `old`.
-    pub fn step_holds(
+    pub(crate) fn step_holds(
         &mut self,
         stepper: &mut Stepper<'_>,
         spec: usize,
@@ -54,7 +54,7 @@ impl Judge<'_> {
     }
 
     /// The same, if it is known to hold for the processes outside the mask `open`.
-    pub fn step_holds_for(
+    pub(crate) fn step_holds_for(
         &mut self,
         stepper: &mut Stepper<'_>,
         spec: usize,

@@ -19,18 +19,18 @@ const TRIAL_EVALUATIONS: u64 = 1 << 13;
 
 /// Verdicts by keys of one length.
 #[derive(Default)]
-pub struct Table(Option<(States, Vec<bool>)>);
+pub(crate) struct Table(Option<(States, Vec<bool>)>);
 
 impl Table {
     /// The verdict under `key`.
     #[inline]
-    pub fn get(&self, key: &[u32]) -> Option<bool> {
+    pub(crate) fn get(&self, key: &[u32]) -> Option<bool> {
         let (keys, verdicts) = self.0.as_ref()?;
         Some(verdicts[keys.get(key)?])
     }
 
     /// Keeps a verdict that was not known.
-    pub fn keep(&mut self, key: &[u32], verdict: bool) {
+    pub(crate) fn keep(&mut self, key: &[u32], verdict: bool) {
         self.0.take_if(|(keys, _)| keys.len() * key.len() >= MAX_WORDS);
         let (keys, verdicts) = self.0.get_or_insert_with(|| (States::new(key.len()), vec![]));
         keys.insert(key);
@@ -40,7 +40,7 @@ impl Table {
 
 /// The verdicts on one formula by the values of its atoms.
 #[derive(Default)]
-pub struct ByAtoms {
+pub(crate) struct ByAtoms {
     observer: Option<Observer>,
     verdicts: Table,
     key: Vec<u32>,
@@ -50,7 +50,7 @@ pub struct ByAtoms {
 
 impl ByAtoms {
     /// The verdict on the function `spec`. `context` has all that it reads besides current states.
-    pub fn holds(
+    pub(crate) fn holds(
         &mut self,
         stepper: &mut Stepper<'_>,
         spec: usize,

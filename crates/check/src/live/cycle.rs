@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 
 /// A good phase that comes again and again: the state before it, and the rows after each of its
 /// rounds.
-pub struct Recurring {
+pub(crate) struct Recurring {
     /// The number of the state.
     pub state: usize,
     /// The rows after each round.
@@ -28,7 +28,7 @@ pub struct Recurring {
 type Edges = Vec<Vec<usize>>;
 
 /// Looks for a cycle among `open`, the numbers of the boundary states that have not terminated.
-pub fn recurring(
+pub(crate) fn recurring(
     stepper: &mut Stepper<'_>,
     phases: &Phases,
     explored: &Explored,
@@ -118,7 +118,7 @@ fn phase(
 
 /// For each node the number of its strongly connected component [Kosaraju]: backwards from the node
 /// that a search leaves last, what is reached and not yet taken is one component.
-pub fn components(edges: &Edges) -> Vec<usize> {
+pub(crate) fn components(edges: &Edges) -> Vec<usize> {
     let mut back = vec![vec![]; edges.len()];
     for (from, all) in edges.iter().enumerate() {
         all.iter().for_each(|to| back[*to].push(from));

@@ -6,6 +6,7 @@ use super::{Figures, Report, Violation, smallest_of_each, stages};
 use crate::counterexample::Counterexample;
 use crate::explore::CutOff;
 use crate::live::marked;
+use crate::note::Note;
 use crate::requirement::{Coverage, Reason};
 use crate::scope::counted;
 use crate::step::distinct;
@@ -61,10 +62,10 @@ pub(super) fn assemble(
         let Some(admitted) = row.good_stages.as_ref().filter(|_| row.has_runs()) else { continue };
         if is_excluded {
             let Figures { n, parameters, .. } = &row.figures;
-            report.notes.push(format!(
+            report.notes.push(Note::Scope(format!(
                 "n = {n} and {parameters}: no reachable state admits a good phase, so liveness is \
                  vacuous"
-            ));
+            )));
             continue;
         }
         if is_vacuous {
@@ -85,7 +86,7 @@ pub(super) fn assemble(
     if has_runs || report.violations.is_empty() && !is_empty() {
         coverage.doubt_all(a, |_| !has_runs, Reason::NoRuns);
         let sizes = rows.chunk_by(|one, next| one.figures.n == next.figures.n);
-        report.notes.extend(sizes.flat_map(|rows| notes_without_runs(a, rows)));
+        report.notes.extend(sizes.flat_map(|rows| notes_without_runs(a, rows)).map(Note::Scope));
     } else if let Some((size, names, why)) = unsaid.into_iter().next() {
         coverage.doubt_all(a, |_| true, Reason::OtherViolation);
         if report.violations.is_empty() {
@@ -94,29 +95,29 @@ pub(super) fn assemble(
         }
     }
     report.violations = smallest_of_each(report.violations);
-    report.notes.push(symmetry_note(a, facts));
-    report.notes.extend(engine_note(rows.iter(), ""));
+    report.notes.push(Note::Reduction(symmetry_note(a, facts)));
+    report.notes.extend(engine_note(rows.iter(), "").map(Note::Reduction));
     if heardof_core::ir::schedule::is_scheduled(a) {
-        report
-            .notes
-            .push("every sequence of coordinators was tried for the explored phases".into());
+        report.notes.push(Note::Scope(
+            "every sequence of coordinators was tried for the explored phases".into(),
+        ));
     }
-    report.notes.extend(forged);
-    report.notes.extend(adversary_note(a));
-    report.notes.extend(cut_off_note(rows));
+    report.notes.extend(forged.map(Note::Scope));
+    report.notes.extend(adversary_note(a).map(Note::Scope));
+    report.notes.extend(cut_off_note(rows).map(Note::Scope));
     if report.figures.iter().any(|f| f.blocked > 0) {
-        report.notes.push(
+        report.notes.push(Note::Scope(
             "some processes terminate only because finished ones pass on their decision: too few \
              are left to satisfy the predicates"
                 .into(),
-        );
+        ));
     }
     if report.figures.iter().any(|f| f.dead_ends > 0) {
-        report.notes.push(
+        report.notes.push(Note::Scope(
             "the predicates admit prefixes that no admissible run continues; they do not count \
              against termination"
                 .into(),
-        );
+        ));
     }
     (report, coverage)
 }

@@ -10,6 +10,7 @@ use super::search::probes::{short_checks, small_services, small_systems};
 use super::{Report, facts};
 use crate::fault::possible;
 use crate::limits::Signals;
+use crate::note::Note;
 use crate::options::{MAX_N, Options};
 use crate::requirement::{Assessment, Reason, Requirement, Status};
 use crate::work::PER_SECOND;
@@ -69,7 +70,7 @@ pub(super) fn apply(batch: Batch<'_>, rows: &[Outcome], assessment: &mut Assessm
     let notes = audit.judge(requirements);
     *contents = audit.covered();
     if report.violations.is_empty() {
-        return report.notes.extend(notes);
+        return report.notes.extend(notes.into_iter().map(Note::Scope));
     }
 
     // The violation may have ended the check before it reached the element.

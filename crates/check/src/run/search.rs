@@ -29,6 +29,7 @@ use super::batch::Batch;
 use super::{LeftOut, Monitor, Report, Sweep, assessment, facts, smallest_of_each};
 use crate::coordinators::explored_machine;
 use crate::limits::{Cause, Incomplete, Limit};
+use crate::note::Note;
 use crate::options::{CheckError, Options};
 use crate::requirement::{Assessment, Reason, Requirement, Status};
 use crate::scope::{Scope, counted};
@@ -281,7 +282,10 @@ fn search_batch<'a>(
     assessment.cuts.probes = probes;
     let narrower = schedule.tracks.iter().filter(|track| !track.is_full());
     let rows = narrower.flat_map(|track| &track.best).flat_map(|level| &level.rows);
-    assessment.report.notes.extend(engine_note(rows, "the further phases of "));
+    assessment
+        .report
+        .notes
+        .extend(engine_note(rows, "the further phases of ").map(Note::Reduction));
     let reached_by_samples = add_sampled_witnesses(&schedule, &mut assessment.requirements);
 
     let walks = schedule.sampler.walked.iter().filter(|walked| walked.runs > 0).cloned().collect();

@@ -19,7 +19,7 @@ const FIRST_NUMBER: u32 = 1 << 30;
 
 /// The classes that one stepper has seen.
 #[derive(Default)]
-pub struct Classes {
+pub(crate) struct Classes {
     /// By the number of the rule; `None` if it has no classes.
     of_rules: FastMap<u32, Option<OfRule>>,
     count: u32,
@@ -35,7 +35,7 @@ struct OfRule {
 
 impl Classes {
     /// The rule that admits in `row` what `rule` admits, and reads no state.
-    pub fn bound(
+    pub(crate) fn bound(
         &mut self,
         stepper: &mut Stepper<'_>,
         rule: &Numbered,

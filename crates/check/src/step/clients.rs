@@ -35,7 +35,7 @@ const MAX_OBJECTS: usize = 64;
 const MAX_PASTS: usize = 1 << 20;
 
 /// The histories of one stepper.
-pub struct Clients {
+pub(crate) struct Clients {
     /// The index of the property.
     spec: usize,
     object: Result<Object, Stuck>,
@@ -60,7 +60,7 @@ pub struct Clients {
 
 /// Whether the step into this row of `n` processes violates `linearizable`.
 #[inline]
-pub fn has_failed(row: &[u32], n: usize) -> bool {
+pub(crate) fn has_failed(row: &[u32], n: usize) -> bool {
     row.get(n + 2).is_some_and(|word| word & FAILED != 0)
 }
 
@@ -95,12 +95,12 @@ impl Clients {
     }
 
     /// What the steps so far have served.
-    pub fn service(&self) -> &Service {
+    pub(crate) fn service(&self) -> &Service {
         &self.service
     }
 
     /// Makes runs from an origin continue these rounds of `n` processes.
-    pub fn resume(&mut self, n: usize, rounds: &[Vec<Calls>]) {
+    pub(crate) fn resume(&mut self, n: usize, rounds: &[Vec<Calls>]) {
         self.resumed =
             self.word(self.object().and_then(|object| History::of_run(object, n, rounds)));
     }
@@ -122,7 +122,11 @@ impl Clients {
 
     /// The value of the function `spec` for the step into `row`, if the history decides it.
     #[inline]
-    pub fn verdict(stepper: &Stepper<'_>, spec: usize, row: &[u32]) -> Option<Result<bool, Stuck>> {
+    pub(crate) fn verdict(
+        stepper: &Stepper<'_>,
+        spec: usize,
+        row: &[u32],
+    ) -> Option<Result<bool, Stuck>> {
         let clients = stepper.clients.as_ref().filter(|it| it.spec == spec)?;
         let word = Some(row[stepper.set.n + 2]).filter(|word| *word != UNTRACKED)?;
         Some(clients.history(word).map(History::is_linearizable))
@@ -174,7 +178,7 @@ impl Clients {
     }
 
     /// Gives each of the `successors` of `row` its history, and removes the marks.
-    pub fn track(stepper: &mut Stepper<'_>, row: &[u32], successors: &mut [u32]) {
+    pub(crate) fn track(stepper: &mut Stepper<'_>, row: &[u32], successors: &mut [u32]) {
         let Some(mut clients) = stepper.clients.take() else { return };
         let n = stepper.set.n;
         let is_tracked = row[n + 2] != UNTRACKED && !has_failed(row, n);

@@ -20,7 +20,7 @@ use std::rc::Rc;
 
 /// The coin and the request of a process in a round.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub struct Draw {
+pub(crate) struct Draw {
     /// The coin.
     pub coin: bool,
     /// 0 for no request; else the number of the request in
@@ -30,14 +30,14 @@ pub struct Draw {
 
 /// A set of draws.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub struct Draws(pub u64);
+pub(crate) struct Draws(pub u64);
 
 impl Draws {
     /// Any coin and any request.
-    pub const ALL: Draws = Draws(u64::MAX);
+    pub(crate) const ALL: Draws = Draws(u64::MAX);
 
     /// Whether this draw is in it.
-    pub fn contains(self, draw: Draw) -> bool {
+    pub(crate) fn contains(self, draw: Draw) -> bool {
         self.0 >> (2 * draw.request + usize::from(draw.coin)) & 1 == 1
     }
     fn insert(&mut self, draw: Draw) {
@@ -50,13 +50,13 @@ impl Draws {
         Draws(excluded.fold(u64::MAX, |draws, (_, number)| draws & !(0b11 << (2 * number))))
     }
     /// Whether the coin may have fallen so.
-    pub fn tosses(self, coin: bool) -> bool {
+    pub(crate) fn tosses(self, coin: bool) -> bool {
         (0..=MOST_REQUESTS).any(|request| self.contains(Draw { coin, request }))
     }
 }
 
 /// What a process sends to each, as message number + 1, or 0; and the draws with which it does.
-pub type Sent = (Rc<[u32]>, Draws);
+pub(crate) type Sent = (Rc<[u32]>, Draws);
 
 impl Stepper<'_> {
     /// Everything that `p` may send in this local state.

@@ -20,12 +20,12 @@ impl Forgeries {
 
 impl Stepper<'_> {
     /// The processes that may be heard: those that have not halted, and those that follow no text.
-    pub fn speaking(&self, s: &Situation) -> u64 {
+    pub(crate) fn speaking(&self, s: &Situation) -> u64 {
         s.active | self.set.fault.byzantine
     }
 
     /// The sets SHO(p) that go with a set HO(p): everything as it was sent first.
-    pub fn safes(&self, mask: u64) -> Vec<u64> {
+    pub(crate) fn safes(&self, mask: u64) -> Vec<u64> {
         let fault = self.set.fault;
         let followers = mask & !fault.byzantine;
         if fault.alter == 0 {
@@ -40,7 +40,7 @@ impl Stepper<'_> {
     /// What `p` may find in its mailbox when it hears `mask`, of it `safe` as sent: one mailbox,
     /// or, where messages are forged or late, one for each way to do so. None where something is forged and
     /// nothing differs from what was sent.
-    pub fn mailboxes(
+    pub(crate) fn mailboxes(
         &mut self,
         p: usize,
         s: &Situation,
@@ -118,7 +118,7 @@ impl Stepper<'_> {
 
     /// How many pairs of HO(p) and SHO(p) there are for a process in a situation, if nothing
     /// restricts them.
-    pub fn unrestricted_pairs(&mut self, p: usize, s: &Situation, local: u32) -> u128 {
+    pub(crate) fn unrestricted_pairs(&mut self, p: usize, s: &Situation, local: u32) -> u128 {
         let fault = self.set.fault;
         if fault.is_benign() {
             return 1 << s.active.count_ones();

@@ -17,7 +17,7 @@ const MAX_LIMITED_ROWS: usize = 1 << 18;
 
 impl Stepper<'_> {
     /// The messages that the senders in `mask` send to `p` now.
-    pub fn current_messages(&self, s: &Situation, p: usize, mask: u64) -> Vec<Heard> {
+    pub(crate) fn current_messages(&self, s: &Situation, p: usize, mask: u64) -> Vec<Heard> {
         let adversary = self.situations.adversary.as_ref();
         let current = |m: u32| adversary.map_or(m, |adversary| adversary.current(m));
         let sent = s.incoming[p].iter().map(|m| current(*m)).enumerate();
@@ -25,7 +25,7 @@ impl Stepper<'_> {
     }
 
     /// Makes the `requests` of a round deliver the late messages among those that `p` hears.
-    pub fn record_late(
+    pub(crate) fn record_late(
         &self,
         s: &Situation,
         p: usize,
@@ -39,7 +39,13 @@ impl Stepper<'_> {
     }
 
     /// The late messages that `p` hears, and whether it restarts with this draw.
-    pub fn disturbances(&self, s: &Situation, p: usize, heard: &[Heard], draw: Draw) -> usize {
+    pub(crate) fn disturbances(
+        &self,
+        s: &Situation,
+        p: usize,
+        heard: &[Heard],
+        draw: Draw,
+    ) -> usize {
         self.situations.adversary.as_ref().map_or(0, |adversary| {
             let restarts = !adversary.without_restart.contains(draw);
             adversary.late(&s.incoming[p], heard).count() + usize::from(restarts)
@@ -47,25 +53,25 @@ impl Stepper<'_> {
     }
 
     /// Whether the algorithm has late messages or restarts.
-    pub fn is_disturbed(&self) -> bool {
+    pub(crate) fn is_disturbed(&self) -> bool {
         self.situations.adversary.is_some()
     }
 
     /// Offers only a sample of the late messages. Call it before the first step. No verdict may rest
     /// on the steps of such a stepper.
-    pub fn sample_late_messages(&mut self) {
+    pub(crate) fn sample_late_messages(&mut self) {
         self.situations.adversary.iter_mut().for_each(|adversary| adversary.is_sampled = true);
     }
 
     /// Whether a message of the round that follows `row` may be late.
-    pub fn offers_late(&mut self, row: &[u32]) -> bool {
+    pub(crate) fn offers_late(&mut self, row: &[u32]) -> bool {
         let mut inboxes =
             |disturbance| self.inboxes(row, 0, disturbance).ok().map(|(at, _)| at.numbers);
         inboxes(Disturbance::Any) != inboxes(Disturbance::Restarts)
     }
 
     /// Runs `work` without late messages unless `is_late`. No verdict may rest on such steps.
-    pub fn if_late<T>(&mut self, is_late: bool, work: impl FnOnce(&mut Self) -> T) -> T {
+    pub(crate) fn if_late<T>(&mut self, is_late: bool, work: impl FnOnce(&mut Self) -> T) -> T {
         self.situations.adversary.iter_mut().for_each(|it| it.is_punctual = !is_late);
         let result = work(self);
         self.situations.adversary.iter_mut().for_each(|it| it.is_punctual = false);
@@ -74,7 +80,7 @@ impl Stepper<'_> {
 
     /// Whether [`Stepper::admits`] can be false.
     #[inline]
-    pub fn has_limits(&self) -> bool {
+    pub(crate) fn has_limits(&self) -> bool {
         self.situations.adversary.as_ref().is_some_and(|Adversary { extension, .. }| {
             extension.max_late().is_some() || !extension.limits().is_empty()
         })
@@ -117,13 +123,13 @@ impl Stepper<'_> {
     }
 
     /// The processes whose restart after `row` is not executed, as a mask.
-    pub fn barred(&self, row: &[u32]) -> u64 {
+    pub(crate) fn barred(&self, row: &[u32]) -> u64 {
         let barrier = self.situations.adversary.as_ref().and_then(|it| it.barrier.as_ref());
         barrier.map_or(0, |barrier| barrier.barred(self, row))
     }
 
     /// Whether the adversary stays within its limits in a step to `row`.
-    pub fn admits(&mut self, row: &[u32], firsts: &[u32]) -> Result<bool, StuckAt> {
+    pub(crate) fn admits(&mut self, row: &[u32], firsts: &[u32]) -> Result<bool, StuckAt> {
         let (left, has_restarted) = self.marks(row);
         let is_within_bound = left.is_none_or(|left| left >= 0);
         let Some(adversary) = self.situations.adversary.as_ref().filter(|_| has_restarted) else {

@@ -26,7 +26,7 @@ const STRIDE_STEP: usize = 4;
 const BY_FIELDS: u32 = 0;
 
 /// Numbers for local states: equal states, equal numbers, in the order of first sight.
-pub struct Locals {
+pub(crate) struct Locals {
     /// The name of the state's struct and of its fields, once a state has shown them.
     names: Option<(&'static str, &'static [&'static str])>,
     /// The values of each word of a row. Values of different sorts must not share a table, because
@@ -58,7 +58,7 @@ struct Partition {
 
 impl Locals {
     /// No states of this sort yet. With `has_marks`, a row has one more word for the mark.
-    pub fn new(sort: &Sort, has_marks: bool) -> Locals {
+    pub(crate) fn new(sort: &Sort, has_marks: bool) -> Locals {
         let parts = 1 + if let Sort::Struct(_, fields) = sort { fields.len() } else { 0 };
         let width = parts + usize::from(has_marks);
         Locals {
@@ -76,12 +76,12 @@ impl Locals {
     }
 
     /// The number of `state`.
-    pub fn number(&mut self, state: Datum) -> u32 {
+    pub(crate) fn number(&mut self, state: Datum) -> u32 {
         self.number_near(None, state)
     }
 
     /// The same for a state that probably shares most fields with the state `near`.
-    pub fn number_near(&mut self, near: Option<u32>, state: Datum) -> u32 {
+    pub(crate) fn number_near(&mut self, near: Option<u32>, state: Datum) -> u32 {
         let near = near.map(|near| self.rows.row(near as usize)).filter(|row| row[0] == BY_FIELDS);
         match &state {
             Datum::Struct(name, names, fields)
@@ -107,13 +107,13 @@ impl Locals {
 
     /// The mark of a state; 0 if it has none.
     #[inline]
-    pub fn mark(&self, local: u32) -> u32 {
+    pub(crate) fn mark(&self, local: u32) -> u32 {
         self.rows.row(local as usize).get(self.parts.len()).copied().unwrap_or(0)
     }
 
     /// The same state with another mark.
     #[inline]
-    pub fn marked(&mut self, local: u32, mark: u32) -> u32 {
+    pub(crate) fn marked(&mut self, local: u32, mark: u32) -> u32 {
         if self.mark(local) == mark {
             return local;
         }
@@ -123,12 +123,12 @@ impl Locals {
     }
 
     /// How many states have a number.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.values.len()
     }
 
     /// The state with this number.
-    pub fn value(&self, local: u32) -> &Datum {
+    pub(crate) fn value(&self, local: u32) -> &Datum {
         let row = self.rows.row(local as usize);
         match self.names {
             Some((name, names)) if row[0] == BY_FIELDS => {
@@ -144,7 +144,7 @@ impl Locals {
 
     /// The fields in which two states differ.
     #[inline]
-    pub fn difference(&self, a: u32, b: u32) -> Fields {
+    pub(crate) fn difference(&self, a: u32, b: u32) -> Fields {
         let (a, b) = (self.rows.row(a as usize), self.rows.row(b as usize));
         if a[0] != b[0] {
             return Fields::ALL;
@@ -155,7 +155,7 @@ impl Locals {
     /// The number of the class of `local` among the states that agree on `fields`. Classes are
     /// numbered from 0 without gaps.
     #[inline]
-    pub fn class(&mut self, fields: Fields, local: u32) -> u32 {
+    pub(crate) fn class(&mut self, fields: Fields, local: u32) -> u32 {
         if fields == Fields::ALL {
             return local;
         }
@@ -167,7 +167,7 @@ impl Locals {
     }
 
     /// The first state that was found to agree with `local` on `fields`.
-    pub fn representative(&mut self, fields: Fields, local: u32) -> u32 {
+    pub(crate) fn representative(&mut self, fields: Fields, local: u32) -> u32 {
         if fields == Fields::ALL {
             return local;
         }
@@ -177,7 +177,7 @@ impl Locals {
     }
 
     /// The state that has the `fields` and the mark of `changed`, and the others of `local`.
-    pub fn patched(&mut self, local: u32, fields: Fields, changed: u32) -> u32 {
+    pub(crate) fn patched(&mut self, local: u32, fields: Fields, changed: u32) -> u32 {
         let (old, new) = (self.rows.row(local as usize), self.rows.row(changed as usize));
         // A class of a state that is stored whole has no other member.
         if fields == Fields::ALL || old[0] != BY_FIELDS || new[0] != BY_FIELDS {

@@ -25,7 +25,7 @@ const MAX_CACHED: usize = 1 << 20;
 const PANICS: u32 = 2;
 
 /// The atoms of some formulas, and their values so far. It belongs to one stepper.
-pub struct Observer {
+pub(crate) struct Observer {
     atoms: Vec<Atom>,
     known: FastMap<[u64; 2], u32>,
     /// The values other than truth values. Their numbers follow [`PANICS`].
@@ -34,7 +34,7 @@ pub struct Observer {
 
 /// The one or two rows that a formula speaks of.
 #[derive(Clone, Copy)]
-pub struct Rows<'a> {
+pub(crate) struct Rows<'a> {
     /// The row, or the one before the step.
     pub old: &'a [u32],
     /// The row after the step.
@@ -50,37 +50,37 @@ impl Rows<'_> {
 }
 
 /// The untyped systems of some rows.
-pub struct Systems(SystemData, Option<SystemData>);
+pub(crate) struct Systems(SystemData, Option<SystemData>);
 
 impl Systems {
     /// Those of `rows`.
-    pub fn of(stepper: &Stepper<'_>, Rows { old, new, firsts }: Rows<'_>) -> Systems {
+    pub(crate) fn of(stepper: &Stepper<'_>, Rows { old, new, firsts }: Rows<'_>) -> Systems {
         Systems(stepper.system(old, firsts), new.map(|new| stepper.system(new, firsts)))
     }
 
     /// What a formula is evaluated on.
-    pub fn subject(&self) -> Subject<'_> {
+    pub(crate) fn subject(&self) -> Subject<'_> {
         self.1.as_ref().map_or(Subject::State(&self.0), |new| Subject::Step(&self.0, new))
     }
 }
 
 impl Observer {
     /// For the specification functions with these numbers, if they have atoms.
-    pub fn new(stepper: &Stepper<'_>, specs: &[usize]) -> Option<Observer> {
+    pub(crate) fn new(stepper: &Stepper<'_>, specs: &[usize]) -> Option<Observer> {
         let atoms = atoms(stepper.set.text.program().ok()?, specs)?;
         Some(Observer { atoms, known: FastMap::default(), values: Interner::default() })
     }
 
     /// Removes the atoms that read two states, and returns the fields that they read. Call it before
     /// the first observation.
-    pub fn remove_pairs(&mut self) -> Fields {
+    pub(crate) fn remove_pairs(&mut self) -> Fields {
         let pairs = self.atoms.extract_if(.., |atom| atom.lookups.len() > 1);
         pairs.flat_map(|atom| atom.lookups).fold(Fields::NONE, |all, it| all.union(it.fields))
     }
 
     /// Appends the observation of `rows` to `words`. All observations have the same length. `None`
     /// if the evaluator cannot tell the value of some atom.
-    pub fn observe(
+    pub(crate) fn observe(
         &mut self,
         stepper: &mut Stepper<'_>,
         rows: Rows<'_>,

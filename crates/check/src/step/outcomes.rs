@@ -20,7 +20,7 @@ use std::rc::Rc;
 
 /// A way to hear, and what it leads to.
 #[derive(Clone, Debug)]
-pub struct Choice {
+pub(crate) struct Choice {
     /// The heard-of set.
     pub mask: u64,
     /// Of it the senders whose message is heard as it was sent.
@@ -36,10 +36,10 @@ pub struct Choice {
 }
 
 /// In the place of a next state, of a process by itself and in the system: there is none.
-pub const STUCK: u32 = u32::MAX;
+pub(crate) const STUCK: u32 = u32::MAX;
 
 /// Choices that do not depend on what others hear: if one is stuck, its process is.
-pub fn going_on(choices: &[Choice]) -> Result<(), Stuck> {
+pub(crate) fn going_on(choices: &[Choice]) -> Result<(), Stuck> {
     choices.iter().find_map(|choice| choice.stuck.clone()).map_or(Ok(()), Err)
 }
 
@@ -64,7 +64,7 @@ struct Updated {
 }
 
 /// Runs of `update`: the next local state, and how ties were broken.
-pub type Runs = Vec<(u32, Vec<usize>)>;
+pub(crate) type Runs = Vec<(u32, Vec<usize>)>;
 
 impl Stepper<'_> {
     /// The next local states of `p` when it hears `mask`, of it `safe` as sent: one for each way to
@@ -178,13 +178,13 @@ impl Stepper<'_> {
 
     /// Whether a request of the application has led to a state that its round does not reach
     /// without one.
-    pub fn has_taken_request(&self) -> bool {
+    pub(crate) fn has_taken_request(&self) -> bool {
         self.updates.has_taken_request
     }
 
     /// Every run of `update` with these messages, this coin and this request: the next local state
     /// and how ties were broken; and whether the coin was looked at.
-    pub fn runs(
+    pub(crate) fn runs(
         &mut self,
         p: Pid,
         s: &Situation,
@@ -279,7 +279,7 @@ impl Stepper<'_> {
     }
 
     /// What `p` may do under the heard-of sets that a rule on single processes admits.
-    pub fn next_locals(
+    pub(crate) fn next_locals(
         &mut self,
         p: Pid,
         s: &Situation,
@@ -371,7 +371,7 @@ impl Stepper<'_> {
     }
 
     /// Every admitted way for `p` to hear, and what it leads to.
-    pub fn choices(
+    pub(crate) fn choices(
         &mut self,
         p: Pid,
         s: &Situation,
@@ -430,7 +430,7 @@ impl Stepper<'_> {
         clippy::too_many_arguments,
         reason = "a process, what it hears and its coin, in a situation and under a rule"
     )]
-    pub fn choice(
+    pub(crate) fn choice(
         &mut self,
         p: Pid,
         s: &Situation,
@@ -492,7 +492,7 @@ impl Stepper<'_> {
 }
 
 /// Sorted, without repeats.
-pub fn distinct<T: Ord>(mut numbers: Vec<T>) -> Vec<T> {
+pub(crate) fn distinct<T: Ord>(mut numbers: Vec<T>) -> Vec<T> {
     numbers.sort_unstable();
     numbers.dedup();
     numbers

@@ -18,7 +18,7 @@ use std::rc::Rc;
 
 /// What the choices of a process have in common with those of all processes in its class.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum Summary {
+pub(crate) enum Summary {
     /// Under a rule on single processes: how many heard-of sets it admits; with faults, pairs of
     /// these and of what is heard as sent. Outcomes are in the order of their local states.
     Assignments(u32),
@@ -30,7 +30,7 @@ pub enum Summary {
 
 /// The distinct outcomes of a process.
 #[derive(Clone, Copy, Debug)]
-pub struct Outcomes {
+pub(crate) struct Outcomes {
     /// Of the choices that give them.
     pub summary: Summary,
     start: u32,
@@ -46,7 +46,7 @@ struct Results {
 }
 
 /// What a process may do in a round.
-pub struct Next {
+pub(crate) struct Next {
     /// Of its choices.
     pub summary: Summary,
     /// Its distinct next local states.
@@ -57,7 +57,7 @@ pub struct Next {
 
 /// The outcomes that one stepper has seen since it last forgot its inboxes.
 #[derive(Default)]
-pub struct Seats {
+pub(crate) struct Seats {
     /// By inbox, rule and class: the number in `results`.
     by_inbox: FastMap<[u32; 4], u32>,
     /// The same for processes that read no message, by what their inboxes have in common.
@@ -81,21 +81,21 @@ fn rule_words(kept: Kept, at: &Inboxes, p: usize) -> [u32; 2] {
 
 impl Outcomes {
     /// None at all.
-    pub const NONE: Outcomes = Outcomes::at(0..0);
+    pub(crate) const NONE: Outcomes = Outcomes::at(0..0);
 
     /// Those in this range of process numbers, for no heard-of set.
-    pub const fn at(range: std::ops::Range<u32>) -> Outcomes {
+    pub(crate) const fn at(range: std::ops::Range<u32>) -> Outcomes {
         Outcomes { summary: Summary::Assignments(0), start: range.start, end: range.end }
     }
 
     /// Their process numbers, given [those of all outcomes](Seats::procs).
     #[inline]
-    pub fn among<'a>(&self, procs: &'a [u32]) -> &'a [u32] {
+    pub(crate) fn among<'a>(&self, procs: &'a [u32]) -> &'a [u32] {
         &procs[self.start as usize..self.end as usize]
     }
 
     /// How many there are.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         (self.end - self.start) as usize
     }
 }
@@ -108,7 +108,7 @@ impl Seats {
 
     /// The process numbers of all outcomes.
     #[inline]
-    pub fn procs(&self) -> &[u32] {
+    pub(crate) fn procs(&self) -> &[u32] {
         &self.procs
     }
 }
@@ -117,7 +117,7 @@ impl Stepper<'_> {
     /// The outcomes of process `p` under a rule that reads no state, if they were kept for its
     /// class.
     #[inline]
-    pub fn known_outcomes(
+    pub(crate) fn known_outcomes(
         &mut self,
         at: &Inboxes,
         p: usize,
@@ -143,7 +143,7 @@ impl Stepper<'_> {
 
     /// The outcomes of process `p`, given what its representative does. With `kept` they are kept
     /// for its class.
-    pub fn new_outcomes(
+    pub(crate) fn new_outcomes(
         &mut self,
         at: &Inboxes,
         (p, proc): (usize, u32),
@@ -174,7 +174,7 @@ impl Stepper<'_> {
     }
 
     /// The process number that stands for the class of `proc` in round `step` of the phase.
-    pub fn seat_representative(&mut self, step: usize, proc: u32) -> u32 {
+    pub(crate) fn seat_representative(&mut self, step: usize, proc: u32) -> u32 {
         let local = self.locals.representative(self.seat_dependence(step).fields, self.now(proc));
         self.moved(proc, local)
     }

@@ -5,7 +5,7 @@ use crate::hash::{FastMap, Interner, States};
 use std::rc::Rc;
 
 /// What a rule admits for given shapes.
-pub struct Combinations {
+pub(crate) struct Combinations {
     /// For each process the position of its outcome, then the kernel.
     pub rows: States,
     /// The heard-of assignments that they cover.
@@ -16,7 +16,7 @@ pub struct Combinations {
 
 /// The shapes and combinations that one stepper has seen.
 #[derive(Default)]
-pub struct Shapes {
+pub(crate) struct Shapes {
     /// Numbers the shapes.
     pub shapes: Interner<Vec<u64>>,
     /// By rule, round, active processes, kernel and shapes.

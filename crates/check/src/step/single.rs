@@ -12,7 +12,7 @@ use heardof_core::machine::Stuck;
 
 /// Why a process has no outcomes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Failure {
+pub(crate) enum Failure {
     /// A function has no result.
     Stuck,
     /// The rule admits no heard-of set.
@@ -28,7 +28,7 @@ impl From<Stuck> for Failure {
 }
 
 /// One process in one round.
-pub struct Single<'a, 'm> {
+pub(crate) struct Single<'a, 'm> {
     stepper: &'a mut Stepper<'m>,
     rule: &'a Numbered,
     round: usize,
@@ -38,13 +38,18 @@ pub struct Single<'a, 'm> {
 const NO_STATE: Viewed<'static> = Viewed { system: None };
 
 impl<'a, 'm> Single<'a, 'm> {
-    pub fn new(stepper: &'a mut Stepper<'m>, rule: &'a Numbered, round: usize, p: usize) -> Self {
+    pub(crate) fn new(
+        stepper: &'a mut Stepper<'m>,
+        rule: &'a Numbered,
+        round: usize,
+        p: usize,
+    ) -> Self {
         assert!(rule.rule.is_local() && !rule.rule.reads_state, "the rule is on single processes");
         Single { stepper, rule, round, p: Pid::new(p) }
     }
 
     /// All that it may send with this process number; `None` if it has halted.
-    pub fn sendings(&mut self, proc: u32) -> Result<Option<Vec<Sent>>, Stuck> {
+    pub(crate) fn sendings(&mut self, proc: u32) -> Result<Option<Vec<Sent>>, Stuck> {
         let word = self.stepper.word(self.p, self.round, self.stepper.now(proc))?;
         let mut all = self.stepper.situations.sendings(word);
 
@@ -59,7 +64,7 @@ impl<'a, 'm> Single<'a, 'm> {
     }
 
     /// Whether it has the same outcomes with all messages.
-    pub fn is_deaf(&mut self, proc: u32, draws: Draws) -> bool {
+    pub(crate) fn is_deaf(&mut self, proc: u32, draws: Draws) -> bool {
         if !self.rule.rule.is_trivial() || self.may_panic_in_ready() {
             return false;
         }
@@ -72,7 +77,7 @@ impl<'a, 'm> Single<'a, 'm> {
     }
 
     /// Its next local states, in ascending order, if the `active` processes send it `incoming`.
-    pub fn outcomes(
+    pub(crate) fn outcomes(
         &mut self,
         proc: u32,
         draws: Draws,
@@ -97,7 +102,7 @@ impl<'a, 'm> Single<'a, 'm> {
     }
 
     /// Fails unless the rule admits that the processes outside `active` hear nothing.
-    pub fn admits_silence(&mut self, active: u64) -> Result<(), Failure> {
+    pub(crate) fn admits_silence(&mut self, active: u64) -> Result<(), Failure> {
         let s = self.situation(Draws::ALL, active, &vec![0; self.stepper.set.n]);
         match self.stepper.admits_silence(&s, self.rule, &NO_STATE) {
             Ok(true) => Ok(()),
@@ -108,7 +113,7 @@ impl<'a, 'm> Single<'a, 'm> {
 
     /// The process number after `proc`, if its [representative](Stepper::seat_representative) has
     /// the outcome `local`.
-    pub fn moved(&mut self, proc: u32, local: u32) -> u32 {
+    pub(crate) fn moved(&mut self, proc: u32, local: u32) -> u32 {
         if local == STUCK {
             return STUCK;
         }

@@ -34,7 +34,7 @@ const LISTED: usize = 1 << 8;
 
 /// A situation as numbers. They are valid until [`Stepper::inboxes`] is called again.
 #[derive(Clone, Copy, Default)]
-pub struct Inboxes {
+pub(crate) struct Inboxes {
     /// For each process the number of its *inbox*: all that its own outcomes depend on.
     pub numbers: [u32; MAX_N],
     /// The round, from 0.
@@ -53,7 +53,7 @@ pub struct Inboxes {
 }
 
 /// Everything about a row, but for its local states, that its successors depend on.
-pub struct Situation {
+pub(crate) struct Situation {
     /// The round, from 0.
     pub round: usize,
     /// The processes that follow the text and have not halted.
@@ -73,7 +73,7 @@ pub struct Situation {
 
 /// Why a row has no situation.
 #[derive(Debug)]
-pub enum Obstacle {
+pub(crate) enum Obstacle {
     /// A function of a process is stuck.
     Stuck(StuckAt),
     /// The signatures that exist, or late messages, give too many forged messages or mailboxes: at
@@ -257,7 +257,7 @@ impl Stepper<'_> {
     }
 
     /// The processes of a row that follow the text and have not halted.
-    pub fn active(&mut self, row: &[u32]) -> Result<u64, Stuck> {
+    pub(crate) fn active(&mut self, row: &[u32]) -> Result<u64, Stuck> {
         let mut mask = 0;
         let follow = |p: &usize| self.set.fault.byzantine >> p & 1 == 0;
         for (p, proc) in row[..self.set.n].iter().enumerate().filter(|(p, _)| follow(p)) {
@@ -319,7 +319,7 @@ impl Stepper<'_> {
     /// What the successors of `row` depend on, and in how many ways its processes may send: `way`
     /// is below this number, and 0 is the only one where nothing that is sent depends on coins or
     /// requests.
-    pub fn situation(
+    pub(crate) fn situation(
         &mut self,
         row: &[u32],
         way: usize,
@@ -331,7 +331,7 @@ impl Stepper<'_> {
 
     /// The same as numbers.
     #[inline]
-    pub fn inboxes(
+    pub(crate) fn inboxes(
         &mut self,
         row: &[u32],
         way: usize,
@@ -441,7 +441,7 @@ impl Stepper<'_> {
     }
 
     /// The situation with its messages.
-    pub fn listed(&mut self, at: &Inboxes) -> Rc<Situation> {
+    pub(crate) fn listed(&mut self, at: &Inboxes) -> Rc<Situation> {
         let (known, n) = (&mut self.situations, self.set.n);
         if let Some((number, situation)) = &known.listed[at.situation % LISTED]
             && *number == at.situation
@@ -466,7 +466,7 @@ impl Stepper<'_> {
 
     /// The draws with which `p` sends its messages.
     #[inline]
-    pub fn draws(&self, at: &Inboxes, p: usize) -> Draws {
+    pub(crate) fn draws(&self, at: &Inboxes, p: usize) -> Draws {
         self.situations.draws(at.situation, p)
     }
 
@@ -482,14 +482,14 @@ impl Stepper<'_> {
 
 /// The state before the round, for predicates that read it.
 #[derive(Clone, Copy)]
-pub struct Viewed<'a> {
+pub(crate) struct Viewed<'a> {
     /// The untyped system, where some predicate reads it.
     pub system: Option<&'a SystemData>,
 }
 
 impl<'a> Viewed<'a> {
     /// What a predicate is evaluated on.
-    pub fn with<'b>(&self, heard: &'b HeardOfData) -> View<'b>
+    pub(crate) fn with<'b>(&self, heard: &'b HeardOfData) -> View<'b>
     where
         'a: 'b,
     {
@@ -497,7 +497,7 @@ impl<'a> Viewed<'a> {
     }
 
     /// Heard-of sets in a situation, as untyped data; `masks` gives HO(q) and SHO(q).
-    pub fn heard(
+    pub(crate) fn heard(
         &self,
         s: &Situation,
         masks: &dyn Fn(usize) -> (u64, u64),

@@ -7,7 +7,7 @@ use crate::stage::Style;
 use clap::Args as Arguments;
 
 #[derive(Arguments, Debug)]
-pub struct Aids {
+pub(crate) struct Aids {
     /// Runs the command again whenever one of the files changes
     #[arg(long, brief = "Runs again whenever a file changes")]
     pub watch: bool,
@@ -28,7 +28,7 @@ pub struct Aids {
 
 /// The form of the report of `check` or `prove`.
 #[derive(Arguments, Debug)]
-pub struct Report {
+pub(crate) struct Report {
     /// Prints the whole report, with all tables, bounds and obstacles. HEARDOF_DETAILS=1 does the
     /// same
     #[arg(long)]
@@ -53,7 +53,7 @@ impl Check {
 }
 
 impl Aids {
-    pub fn reuses(&self) -> bool {
+    pub(crate) fn reuses(&self) -> bool {
         !self.no_reuse && !is_set("HEARDOF_NO_REUSE")
     }
 }

@@ -20,7 +20,7 @@ use std::time::Duration;
                 was compared; 2 usage or environment, or the program crashes, hangs or writes a \
                 malformed line; 3 undecided, as when no test has a declared fault"
 )]
-pub struct Conform {
+pub(crate) struct Conform {
     /// The model: a name, a file, or `FILE:NAME` for one of several in a file
     #[arg(value_name = "ALGORITHM|FILE", brief = "A name from `heardof list`, or a file")]
     pub algorithm: String,

@@ -4,7 +4,7 @@ use clap::Args as Arguments;
 
 /// How a check computes its states.
 #[derive(Arguments, Clone, Copy, Debug)]
-pub struct Engine {
+pub(crate) struct Engine {
     /// Disables symmetry reduction and the sharing of results between states: slower, with the same
     /// verdict
     #[arg(long)]

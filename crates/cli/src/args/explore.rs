@@ -22,7 +22,7 @@ use std::time::Duration;
                 writes the run and exits instead.\n\nExit codes: 0 written; 2 usage or \
                 environment, or there is no counterexample to open"
 )]
-pub struct Explore {
+pub(crate) struct Explore {
     /// The algorithm: a name, a file, or `FILE:NAME` for one of several in a file
     #[arg(value_name = "ALGORITHM|FILE")]
     #[arg(brief = "A name from `heardof list`, or a file")]
@@ -93,7 +93,7 @@ pub struct Explore {
 /// The files that `explore` writes instead of serving the page.
 #[derive(Arguments, Debug)]
 #[group(id = "exports")]
-pub struct Exports {
+pub(crate) struct Exports {
     /// Writes the run as a scenario that expects no violation, for `replay` and for tests
     #[arg(long, value_name = "FILE")]
     #[arg(brief = "Writes the run as a scenario, and exits")]
@@ -108,7 +108,7 @@ pub struct Exports {
 
 impl Exports {
     /// Whether anything is to be written.
-    pub fn any(&self) -> bool {
+    pub(crate) fn any(&self) -> bool {
         self.save.is_some() || self.itf.is_some() || self.record.is_some()
     }
 }

@@ -6,10 +6,10 @@
 use clap::{Arg, ArgAction, Command};
 
 /// Help wraps at the width of the terminal, and at most at this many columns.
-pub const MAX_COLUMNS: usize = 100;
+pub(crate) const MAX_COLUMNS: usize = 100;
 
 /// `--help` and `--version`. Unlike the parser's own flags, they take no lines of `-h`.
-pub fn flags() -> [Arg; 2] {
+pub(crate) fn flags() -> [Arg; 2] {
     let flag = |long, short| Arg::new(long).long(long).short(short).hide_short_help(true);
     let help = flag("help", 'h').action(ArgAction::Help).global(true).display_order(usize::MAX);
     let version = flag("version", 'V').action(ArgAction::Version);
@@ -20,7 +20,7 @@ pub fn flags() -> [Arg; 2] {
     ]
 }
 
-pub trait Brief {
+pub(crate) trait Brief {
     /// Shows the argument in `-h` with this line. Its doc comment remains for `--help`.
     fn brief(self, line: &'static str) -> Self;
 }
@@ -32,7 +32,7 @@ impl Brief for Arg {
     }
 }
 
-pub trait Epilogue {
+pub(crate) trait Epilogue {
     /// Ends `--help` with `text`, which has the examples and the exit codes, and `-h` with the
     /// first example. Removes the arguments without a [`Brief::brief`] line from `-h`.
     fn epilogue(self, text: &'static str) -> Self;

@@ -15,7 +15,7 @@ use std::path::PathBuf;
                 `heardof manual judge` has the details.\n\nExit codes: 0 the model explains \
                 the files; 1 it does not, or a property is violated; 2 usage, or a malformed \
                 record; 3 undecided: too many open choices, or nothing to compare")]
-pub struct Judge {
+pub(crate) struct Judge {
     /// The model: `register`, `map`, a name from `heardof list`, a file, or `FILE:NAME`
     #[arg(value_name = "MODEL", brief = "`register`, `map`, a name or a file")]
     pub model: String,

@@ -10,7 +10,7 @@ use clap::Args as Arguments;
                       certificate\n\nThe program contains the manual of its own version, so it \
                       needs no network.\n\nExit codes: 0 printed; 1 the search found nothing; 2 \
                       usage, or an unknown page or section")]
-pub struct Manual {
+pub(crate) struct Manual {
     /// The page to print, or one of its sections with the subsections [default: the list of pages]
     #[arg(value_name = "PAGE[#SECTION]", brief = "What to print [default: the list of pages]")]
     pub page: Option<String>,

@@ -1,14 +1,14 @@
 //! Parsers for command-line values. An error states what was expected, and in which form.
 
 use super::{Sizes, Values};
-pub use heardof_explorer::arguments::{count, late_messages, range};
+pub(crate) use heardof_explorer::arguments::{count, late_messages, range};
 use heardof_net::TransportKind;
 use heardof_node::faulty::Lie;
 use heardof_sim::Condition;
 use std::time::Duration;
 
 /// `3`, or `n` for as many as processes.
-pub fn values(text: &str) -> Result<Values, String> {
+pub(crate) fn values(text: &str) -> Result<Values, String> {
     match text.parse() {
         _ if text == "n" => Ok(Values::N),
         Ok(count) if count > 0 => Ok(Values::Fixed(count)),
@@ -17,12 +17,12 @@ pub fn values(text: &str) -> Result<Values, String> {
 }
 
 /// Ranges with commas between them.
-pub fn sizes(text: &str) -> Result<Sizes, String> {
+pub(crate) fn sizes(text: &str) -> Result<Sizes, String> {
     Ok(Sizes { text: text.into(), parts: text.split(',').map(range).collect::<Result<_, _>>()? })
 }
 
 /// The number of a process, with or without its `p`.
-pub fn process(text: &str) -> Result<usize, String> {
+pub(crate) fn process(text: &str) -> Result<usize, String> {
     text.strip_prefix('p')
         .unwrap_or(text)
         .parse()
@@ -30,12 +30,12 @@ pub fn process(text: &str) -> Result<usize, String> {
 }
 
 /// A seed.
-pub fn seed(text: &str) -> Result<u64, String> {
+pub(crate) fn seed(text: &str) -> Result<u64, String> {
     text.parse().map_err(|_| format!("expected a number from 0 to {}", u64::MAX))
 }
 
 /// A probability below 1: at 1 nothing ever arrives.
-pub fn probability(text: &str) -> Result<f64, String> {
+pub(crate) fn probability(text: &str) -> Result<f64, String> {
     let number = text.parse().ok().filter(|p| (0.0..1.0).contains(p));
     number.ok_or_else(|| {
         "expected a probability from 0 to below 1, such as 0.2 for a fifth of all messages".into()
@@ -43,12 +43,12 @@ pub fn probability(text: &str) -> Result<f64, String> {
 }
 
 /// `udp`, `tcp` or `tls`.
-pub fn transport(text: &str) -> Result<TransportKind, String> {
+pub(crate) fn transport(text: &str) -> Result<TransportKind, String> {
     TransportKind::from_name(text).ok_or_else(|| "expected udp, tcp or tls".into())
 }
 
 /// `50ms`, `2s`, `1m`; not 0.
-pub fn duration(text: &str) -> Result<Duration, String> {
+pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     time(text)
         .filter(|d| !d.is_zero())
         .ok_or_else(|| "expected a time above 0 with its unit, such as 50ms, 2s or 1m".into())
@@ -63,7 +63,7 @@ fn time(text: &str) -> Option<Duration> {
 }
 
 /// `500MB` or `8GB`, in bytes; not 0. A megabyte has 2^20 bytes.
-pub fn bytes(text: &str) -> Result<u64, String> {
+pub(crate) fn bytes(text: &str) -> Result<u64, String> {
     let with_unit = |(unit, shift): (&str, u32)| {
         text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(1 << shift)
     };
@@ -74,13 +74,13 @@ pub fn bytes(text: &str) -> Result<u64, String> {
 }
 
 /// `2@50ms`: the process to kill, and how long after the start.
-pub fn kill(text: &str) -> Result<(usize, Duration), String> {
+pub(crate) fn kill(text: &str) -> Result<(usize, Duration), String> {
     let parsed = text.split_once('@').and_then(|(id, at)| Some((process(id).ok()?, time(at)?)));
     parsed.ok_or_else(|| "expected PROCESS@TIME, such as 2@50ms".into())
 }
 
 /// Reads the name of a lie that a member can tell.
-pub fn lie(name: &str) -> Result<Lie, String> {
+pub(crate) fn lie(name: &str) -> Result<Lie, String> {
     let all: Vec<&str> = Lie::OF_MEMBERS.iter().map(|lie| lie.name()).collect();
     Lie::named(name)
         .filter(|lie| Lie::OF_MEMBERS.contains(lie))
@@ -88,7 +88,7 @@ pub fn lie(name: &str) -> Result<Lie, String> {
 }
 
 /// Reads the name of a condition of links or disks. A local cluster has `--kill` for a failover.
-pub fn condition(name: &str) -> Result<Condition, String> {
+pub(crate) fn condition(name: &str) -> Result<Condition, String> {
     let all = || Condition::ALL.iter().copied().filter(|known| *known != Condition::Failover);
     let names: Vec<&str> = all().map(Condition::name).collect();
     all()

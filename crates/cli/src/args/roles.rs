@@ -5,7 +5,7 @@ use heardof_core::MAX_PROCESSES;
 
 /// The roles of the processes, if the command line gives them.
 #[derive(Arguments, Clone, Debug)]
-pub struct Roles {
+pub(crate) struct Roles {
     /// For an algorithm with `Roles`: the size of each role, such as `Store=1,Writer=2`, or the role
     /// of each process, such as `Writer,Store,Writer`. It also sets the number of processes
     #[arg(long, value_parser = GivenRoles::parse, value_name = "ROLE=SIZE,..")]
@@ -14,7 +14,7 @@ pub struct Roles {
 
 /// The value of `--roles`.
 #[derive(Clone, Debug)]
-pub struct GivenRoles {
+pub(crate) struct GivenRoles {
     /// As it was written.
     pub text: String,
     /// Each role that it names, and how many processes in a row have it.
@@ -25,7 +25,7 @@ pub struct GivenRoles {
 
 impl GivenRoles {
     /// The number of processes.
-    pub fn n(&self) -> usize {
+    pub(crate) fn n(&self) -> usize {
         self.runs.iter().fold(0, |sum, (_, size)| sum.saturating_add(*size))
     }
 

@@ -22,7 +22,7 @@ use std::time::Duration;
                       predicate was violated; 2 usage or environment: wrong file, port in use, \
                       no peer answers, a log that cannot be trusted, a line that is not a \
                       request; 3 ended undecided")]
-pub struct Run {
+pub(crate) struct Run {
     /// The algorithm: a name, which `heardof list` shows, a file, or `FILE:NAME` for one of several
     /// in a file
     #[arg(value_name = "ALGORITHM|FILE")]
@@ -85,7 +85,7 @@ pub struct Run {
 
 /// The faulty members of a local cluster.
 #[derive(Arguments, Debug)]
-pub struct Liars {
+pub(crate) struct Liars {
     /// Makes these processes faulty members, such as `3` or `0,5`. The algorithm must tolerate that
     /// many
     #[arg(long, value_delimiter = ',', value_parser = parse::process, value_name = "PROCESSES")]
@@ -99,7 +99,7 @@ pub struct Liars {
 
 /// The faults of a local cluster that last for the whole run.
 #[derive(Arguments, Debug)]
-pub struct LastingFaults {
+pub(crate) struct LastingFaults {
     /// The probability, from 0 to below 1, that a message is thrown away on arrival: 0.2 loses a
     /// fifth of all messages
     #[arg(long, value_parser = parse::probability, default_value = "0", value_name = "PROBABILITY")]
@@ -126,7 +126,7 @@ pub struct LastingFaults {
                       replays and satisfies the specification; 1 it does not, and the problem \
                       is shown; 2 usage or environment; 3 inconclusive: the run tested \
                       nothing, ran out of time, or the network violated an assumption")]
-pub struct Cluster {
+pub(crate) struct Cluster {
     /// The algorithm: a name, which `heardof list` shows, a file, or `FILE:NAME` for one of several
     /// in a file
     #[arg(value_name = "ALGORITHM|FILE")]
@@ -208,7 +208,7 @@ impl Cluster {
     const DEFAULT_PROCESSES: usize = 4;
 
     /// The number of processes.
-    pub fn n(&self) -> usize {
+    pub(crate) fn n(&self) -> usize {
         self.n.unwrap_or(Cluster::DEFAULT_PROCESSES)
     }
 }
@@ -218,7 +218,7 @@ impl Cluster {
 #[command(epilogue = "Example: heardof cluster pbft_normal --faulty 3\n\nThat command starts \
                       this one, which runs until its standard input ends.\n\nExit codes: 0 \
                       ended; 2 usage or environment")]
-pub struct FaultyMember {
+pub(crate) struct FaultyMember {
     /// The algorithm
     pub algorithm: String,
     /// The cluster file
@@ -256,7 +256,7 @@ pub struct FaultyMember {
                       Exit codes: 0 created; 2 usage or \
                       environment: wrong file, a cluster name that TLS does not allow, or \
                       certificates already exist")]
-pub struct Certificates {
+pub(crate) struct Certificates {
     /// The cluster file (TOML)
     #[arg(long, value_name = "FILE", brief = "The cluster file (TOML)")]
     pub cluster: PathBuf,
@@ -280,7 +280,7 @@ pub struct Certificates {
                       mismatch or a violation, and it is shown; 2 usage or environment: a \
                       trace is damaged, or belongs to another run or algorithm; 3 a long-lived \
                       run has no round, or a scenario no longer applies or breaks an assumption")]
-pub struct Replay {
+pub(crate) struct Replay {
     /// The traces of all processes of one run, or scenarios (*.scenario), and the source file
     /// (*.rs) of the algorithm unless it is built into this program
     #[arg(required = true, value_name = "TRACE")]
@@ -303,11 +303,11 @@ impl Replay {
         file.extension().is_some_and(|e| e == "rs")
     }
     /// The recordings among the files.
-    pub fn recordings(&self) -> Vec<PathBuf> {
+    pub(crate) fn recordings(&self) -> Vec<PathBuf> {
         self.traces.iter().filter(|file| !Self::is_text(file)).cloned().collect()
     }
     /// The files of algorithms among them.
-    pub fn algorithms(&self) -> Vec<String> {
+    pub(crate) fn algorithms(&self) -> Vec<String> {
         self.traces
             .iter()
             .filter(|file| Self::is_text(file))
@@ -324,7 +324,7 @@ impl Replay {
                       raft --lasts 5s\n\nExit codes: 0 measured, and all processes decided the \
                       same; 1 they did not, or one failed; 2 usage or environment; 3 a \
                       long-lived algorithm made no progress")]
-pub struct Bench {
+pub(crate) struct Bench {
     /// The algorithm: a name, a file, or `FILE:NAME` for one of several in a file
     #[arg(value_name = "ALGORITHM|FILE")]
     #[arg(brief = "A name from `heardof list`, or a file")]
@@ -366,7 +366,7 @@ pub struct Bench {
 
 /// Where `cluster` writes its files.
 #[derive(Arguments, Debug)]
-pub struct Folders {
+pub(crate) struct Folders {
     /// Stores the state of the processes in a new folder inside this one, removed after a
     /// successful run [default with --restarts: next to the traces]
     #[arg(long, value_name = "FOLDER")]

@@ -4,7 +4,7 @@ use clap::Args as Arguments;
 
 /// Whether a file is cross-checked with rustc.
 #[derive(Arguments, Clone, Copy, Debug)]
-pub struct Rustc {
+pub(crate) struct Rustc {
     /// Demands the comparison of a file with its compiled code: exits with 2 if it cannot be made,
     /// for example without a Rust toolchain [default: before a success, a file is compiled and its
     /// functions are run, if there is a toolchain]

@@ -22,7 +22,7 @@ use std::time::Duration;
                 completed a round, less than 5% of the process-rounds were within the assumed \
                 predicates, there is no property or invariant and no run terminated, or the \
                 algorithm never read a request although it can")]
-pub struct Simulate {
+pub(crate) struct Simulate {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of
     /// several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]

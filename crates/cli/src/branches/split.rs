@@ -10,23 +10,23 @@ use heardof_core::mailbox::{Mailbox, Outbox};
 use heardof_core::program::branches::Branch;
 
 /// The machine of the exhaustive levels.
-pub struct SplitRecorder<'a> {
+pub(crate) struct SplitRecorder<'a> {
     levels: Recorder<'a>,
     /// It gets the calls of the samples, and those of the levels that take a new branch.
     all: &'a Recorder<'a>,
 }
 
 impl<'a> SplitRecorder<'a> {
-    pub fn new(all: &'a Recorder<'a>, interpret: bool) -> Result<Self, crate::Failure> {
+    pub(crate) fn new(all: &'a Recorder<'a>, interpret: bool) -> Result<Self, crate::Failure> {
         Ok(SplitRecorder { levels: Recorder::new(all.entry, interpret)?, all })
     }
 
-    pub fn for_samples(&self) -> &dyn Machine {
+    pub(crate) fn for_samples(&self) -> &dyn Machine {
         self.all.machine()
     }
 
     /// How many branches only samples have taken, without those that are nested in them.
-    pub fn only_sampled(&self) -> usize {
+    pub(crate) fn only_sampled(&self) -> usize {
         let is_same = |a: &Branch, b: &Branch| {
             (&a.function, &a.round, a.at, a.way) == (&b.function, &b.round, b.at, b.way)
         };

@@ -4,7 +4,7 @@ use heardof_check::cuts::{Cut, Cuts, Probe};
 use heardof_check::scope::Scope;
 use serde_json::{Value, json};
 
-pub fn cuts_json(Cuts { domains, without_runs, probes, .. }: &Cuts) -> Value {
+pub(crate) fn cuts_json(Cuts { domains, without_runs, probes, .. }: &Cuts) -> Value {
     let cut = |cut: &Cut| json!({ "domain": cut.domain.to_string(), "tried": cut.tried });
     let probe = |probe: &Probe| json!({ "with": probe.beyond.to_string(), "bounds": to_json(&probe.scope) });
     json!({
@@ -15,7 +15,7 @@ pub fn cuts_json(Cuts { domains, without_runs, probes, .. }: &Cuts) -> Value {
 }
 
 /// One entry for each size. The phases are `null` for runs of any length.
-pub fn to_json(scope: &[Scope]) -> Value {
+pub(crate) fn to_json(scope: &[Scope]) -> Value {
     let one = |scope: &Scope| {
         let Scope { n, values, phases, all_parameters, .. } = scope;
         json!({ "n": n, "values": values, "phases": phases, "all_rounds": phases.is_none(), "all_parameters": all_parameters })

@@ -17,7 +17,7 @@ use serde_json::Value;
 use std::time::Duration;
 
 /// The violations that a search has found.
-pub struct Violations {
+pub(crate) struct Violations {
     /// What was explored in place of the entry, if its coordinator is arbitrary.
     scheduled: Option<Entry>,
     args: args::Check,
@@ -28,7 +28,7 @@ pub struct Violations {
 impl Violations {
     /// `None` if there is none within the time, or if the checker does not cover the algorithm.
     /// Neither is a verdict.
-    pub fn search(
+    pub(crate) fn search(
         entry: &Entry,
         time: Duration,
         threads: usize,
@@ -55,7 +55,7 @@ impl Violations {
     }
 
     /// Violations that another search has found, each with its command. `None` if there is none.
-    pub fn new(entry: &Entry, found: Vec<(Violation, String)>) -> Option<Violations> {
+    pub(crate) fn new(entry: &Entry, found: Vec<(Violation, String)>) -> Option<Violations> {
         found.first()?;
         let scheduled = entry.scheduled().ok()?;
         Some(Violations { scheduled, args: defaults()?, found }.shrunk(entry))
@@ -70,20 +70,20 @@ impl Violations {
     }
 
     /// Each violation, with the command that shows it again.
-    pub fn found(&self) -> &[(Violation, String)] {
+    pub(crate) fn found(&self) -> &[(Violation, String)] {
         &self.found
     }
 
-    pub fn print(&self, entry: &Entry) {
+    pub(crate) fn print(&self, entry: &Entry) {
         println!("{}", self.text(entry, &self.found));
     }
 
     /// The run that says most: one that breaks a property, if there is one.
-    pub fn first(&self) -> &(Violation, String) {
+    pub(crate) fn first(&self) -> &(Violation, String) {
         self.found.iter().find(|(violation, _)| is_fatal(violation)).unwrap_or(&self.found[0])
     }
 
-    pub fn first_text(&self, entry: &Entry) -> String {
+    pub(crate) fn first_text(&self, entry: &Entry) -> String {
         self.text(entry, std::slice::from_ref(self.first()))
     }
 
@@ -99,7 +99,7 @@ impl Violations {
         text
     }
 
-    pub fn json(&self, entry: &Entry) -> Value {
+    pub(crate) fn json(&self, entry: &Entry) -> Value {
         self.found
             .iter()
             .map(|(violation, reproduce)| {

@@ -7,7 +7,7 @@ use heardof_core::ir::adversary::has_late_messages;
 use heardof_explorer::scenario::adversary::unchecked_claims;
 
 /// The entry to check, if the arguments change it. Names the claims that it has lost.
-pub fn entry(written: &Entry, args: &args::Check) -> Option<Entry> {
+pub(crate) fn entry(written: &Entry, args: &args::Check) -> Option<Entry> {
     let algorithm = written.machine.algorithm();
     let count = args.late.filter(|count| *count > 0 || has_late_messages(algorithm))?;
     let entry = written.with_late_messages(count);

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 /// Adds the fields `requirements`, `bounds`, `cuts`, `exhaustive` and `stopped` to the result of
 /// an algorithm.
-pub fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assessment<R>) {
+pub(crate) fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assessment<R>) {
     let one = |requirement: &Requirement| {
         let Requirement { name, kind, status, .. } = requirement;
         let reason = requirement.explanation();

@@ -22,7 +22,7 @@ const DEFAULT_DEADLINE: Duration = Duration::from_secs(120);
 const QUIET: Duration = Duration::from_secs(1);
 
 /// Whether these arguments leave the phases to a search.
-pub fn is_requested(args: &args::Check, machine: &dyn Machine) -> bool {
+pub(crate) fn is_requested(args: &args::Check, machine: &dyn Machine) -> bool {
     let asks_for_samples = args.time_limit.is_some() || args.seed.is_some();
     let is_open = args.n.is_none() || asks_for_samples || !args.shallow && can_deepen(machine);
     args.phases.is_none() && !args.all && is_open
@@ -30,12 +30,12 @@ pub fn is_requested(args: &args::Check, machine: &dyn Machine) -> bool {
 
 /// How many threads get a budget of their own. The result of a short search stays independent of
 /// the machine.
-pub fn samplers(time_limit: Option<Duration>, threads: Option<usize>) -> usize {
+pub(crate) fn samplers(time_limit: Option<Duration>, threads: Option<usize>) -> usize {
     if time_limit > Some(DEFAULT_BUDGET) { super::threads(threads) } else { 1 }
 }
 
 /// The search that these flags select, in `check` and in `explore`.
-pub fn selected<'a>(
+pub(crate) fn selected<'a>(
     time_limit: Option<Duration>,
     seed: Option<u64>,
     threads: Option<usize>,
@@ -47,7 +47,7 @@ pub fn selected<'a>(
 }
 
 /// The samples run on the second of two equal machines. The time limit has `begun` earlier.
-pub fn run(
+pub(crate) fn run(
     name: &str,
     [machine, sampled]: [&dyn Machine; 2],
     options: &Options,
@@ -85,7 +85,7 @@ pub fn run(
 
 /// The end of the last line, if only samples have reached something: `; reached only by samples:
 /// commits, 4 branches`.
-pub fn only_sampled(searched: &Searched, branches: usize) -> String {
+pub(crate) fn only_sampled(searched: &Searched, branches: usize) -> String {
     let noun = if branches == 1 { "branch" } else { "branches" };
     let mut items = searched.reached_by_samples.clone();
     items.extend((branches > 0).then(|| format!("{branches} {noun}")));
@@ -97,7 +97,7 @@ pub fn only_sampled(searched: &Searched, branches: usize) -> String {
 }
 
 /// `branches` were taken only by samples.
-pub fn to_json(searched: &Searched, branches: usize) -> Value {
+pub(crate) fn to_json(searched: &Searched, branches: usize) -> Value {
     let end = match searched.end {
         End::Violation => "violation".into(),
         End::Fixpoint => "fixpoint".into(),

@@ -9,7 +9,7 @@ use crate::registry::Entry;
 use crate::show::program;
 use heardof_check::run::role_sizes;
 use heardof_check::scope::{Scope, counted};
-use heardof_check::{Assessment, Report, Requirement, Searched, Status};
+use heardof_check::{Assessment, Note, Report, Requirement, Searched, Status};
 use heardof_core::coverage::{Claim, Sizes};
 use heardof_core::ir::SpecKind;
 use heardof_core::{Datum, roles};
@@ -17,7 +17,11 @@ use heardof_explorer::parameters::constraint;
 use heardof_explorer::report::{requirements_text_with, short_summary, verdict};
 
 /// The report below the runs, without the end of its last line.
-pub fn text(entry: &Entry, assessment: &Assessment<Report>, searched: Option<&Searched>) -> String {
+pub(crate) fn text(
+    entry: &Entry,
+    assessment: &Assessment<Report>,
+    searched: Option<&Searched>,
+) -> String {
     let algorithm = entry.machine.algorithm();
     let verdict = verdict(assessment, &assessment.report.violations);
     let systems = Systems { assessment, searched, sizes: role_sizes(algorithm, &[]) };
@@ -54,8 +58,8 @@ pub fn text(entry: &Entry, assessment: &Assessment<Report>, searched: Option<&Se
 }
 
 /// The notes that can limit a verdict. Symmetry affects only the speed.
-pub fn notes(report: &Report) -> String {
-    let notes = report.notes.iter().filter(|note| !note.contains("symmetry reduction"));
+pub(crate) fn notes(report: &Report) -> String {
+    let notes = report.notes.iter().filter(|note| matches!(note, Note::Scope(_)));
     notes.map(|note| format!("note: {note}\n")).collect()
 }
 

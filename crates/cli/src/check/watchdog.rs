@@ -18,7 +18,7 @@ const SLACK_BYTES: u64 = 4 << 20;
 
 /// The limits of one check; `None`: unlimited.
 #[derive(Clone, Copy, Debug)]
-pub struct Limits {
+pub(crate) struct Limits {
     pub time: Option<Duration>,
     /// Resident memory of the process, in bytes.
     pub memory: Option<u64>,
@@ -27,7 +27,7 @@ pub struct Limits {
 impl Limits {
     /// The limits for more work after the memory limit was reached. The allocator keeps freed
     /// memory resident, and uses it again.
-    pub fn reusing_memory(self) -> Limits {
+    pub(crate) fn reusing_memory(self) -> Limits {
         Limits {
             memory: self.memory.map(|limit| limit.max(resident_bytes().unwrap_or(0) + SLACK_BYTES)),
             ..self
@@ -35,7 +35,7 @@ impl Limits {
     }
 
     /// Runs `work`, and raises its interrupt when a limit is reached.
-    pub fn enforce<T>(self, work: impl FnOnce(&Interrupt) -> T) -> T {
+    pub(crate) fn enforce<T>(self, work: impl FnOnce(&Interrupt) -> T) -> T {
         let (interrupt, start) = (&Interrupt::new(), now());
         std::thread::scope(|scope| {
             let (running, ended) = mpsc::channel::<()>();
@@ -62,7 +62,7 @@ impl Limits {
 /// Half of the memory of the machine or its container, and a quarter of the address space: a
 /// growing table briefly needs three times its size. `None` where the operating system does not
 /// report memory through `/proc`.
-pub fn default_memory_limit() -> Option<u64> {
+pub(crate) fn default_memory_limit() -> Option<u64> {
     let machine = number_after("/proc/meminfo", "MemTotal:").map(|kilobytes| kilobytes * 1024 / 2);
     let container = number_after("/sys/fs/cgroup/memory.max", "").map(|bytes| bytes / 2);
     let address_space =
@@ -71,6 +71,6 @@ pub fn default_memory_limit() -> Option<u64> {
 }
 
 /// The resident memory of this process, where the operating system reports it through `/proc`.
-pub fn resident_bytes() -> Option<u64> {
+pub(crate) fn resident_bytes() -> Option<u64> {
     resident_bytes_of("self")
 }

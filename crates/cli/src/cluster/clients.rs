@@ -18,7 +18,7 @@ const ANSWERS_BETWEEN_PAUSES: u64 = 40;
 const ANSWERS_IN_PAUSE: u64 = 6;
 const TIMEOUTS_IN_PAUSE: u32 = 10;
 
-pub struct Clients {
+pub(crate) struct Clients {
     object: Arc<Object>,
     history: ClientHistory,
     /// For each process: the call of each line that it has got in this life.
@@ -32,7 +32,7 @@ pub struct Clients {
 }
 
 impl Clients {
-    pub fn new(object: Arc<Object>, n: usize) -> Clients {
+    pub(crate) fn new(object: Arc<Object>, n: usize) -> Clients {
         Clients {
             object,
             history: ClientHistory::default(),
@@ -45,18 +45,18 @@ impl Clients {
     }
 
     /// A process starts. The calls of its last life stay open for ever.
-    pub fn begin(&mut self, id: usize) {
+    pub(crate) fn begin(&mut self, id: usize) {
         self.lines[id].clear();
         self.paused.take_if(|paused| *paused == id);
     }
 
     /// Before a process gets a line.
-    pub fn call(&mut self, id: usize, operation: Datum) {
+    pub(crate) fn call(&mut self, id: usize, operation: Datum) {
         self.lines[id].push(self.history.call(Pid::new(id), operation));
     }
 
     /// Takes a line of a process. Returns whether it ends a call.
-    pub fn hear(&mut self, id: usize, line: &str) -> bool {
+    pub(crate) fn hear(&mut self, id: usize, line: &str) -> bool {
         let event = serde_json::from_str::<Value>(line).unwrap_or_default();
         if event["event"] != "answer" {
             return event["event"] == "unknown";
@@ -75,7 +75,12 @@ impl Clients {
     }
 
     /// Stops a process if a pause is due, and returns the longest time until its next request.
-    pub fn pause(&mut self, id: usize, child: &Child, round_timeout: Duration) -> Option<Duration> {
+    pub(crate) fn pause(
+        &mut self,
+        id: usize,
+        child: &Child,
+        round_timeout: Duration,
+    ) -> Option<Duration> {
         let is_due = self.paused.is_none() && self.recent_answers >= ANSWERS_BETWEEN_PAUSES;
         if !is_due || !signal(child, Order::Stop) {
             return None;
@@ -88,12 +93,12 @@ impl Clients {
     }
 
     /// The paused process, once it has missed enough.
-    pub fn overtaken(&self) -> Option<usize> {
+    pub(crate) fn overtaken(&self) -> Option<usize> {
         self.paused.filter(|_| self.recent_answers >= ANSWERS_IN_PAUSE)
     }
 
     /// Lets a process go on, if it is paused.
-    pub fn resume(&mut self, id: usize, child: Option<&Child>) {
+    pub(crate) fn resume(&mut self, id: usize, child: Option<&Child>) {
         if self.paused.take_if(|paused| *paused == id).is_some() {
             child.inspect(|child| _ = signal(child, Order::Continue));
             self.recent_answers = 0;
@@ -101,7 +106,7 @@ impl Clients {
     }
 
     /// The judgement, and the number of pauses.
-    pub fn judge(self) -> (Judgement, u64) {
+    pub(crate) fn judge(self) -> (Judgement, u64) {
         let mut judgement = self.history.judge(&self.object);
         judgement.violation = self.malformed.or(judgement.violation);
         (judgement, self.pauses)

@@ -73,7 +73,7 @@ impl Plan<'_> {
 }
 
 /// `faulty-member`: runs until its standard input ends, and then prints how often it has lied.
-pub fn run(registry: &Registry, args: &args::FaultyMember) -> Result<Verdict, Failure> {
+pub(crate) fn run(registry: &Registry, args: &args::FaultyMember) -> Result<Verdict, Failure> {
     let (entry, cluster) = (registry.running(&args.algorithm)?, Cluster::read(&args.cluster)?);
     let mut options = Options::new(entry.fingerprint);
     (options.seed, options.passes_on) = (args.seed, entry.program().forwards_outputs());

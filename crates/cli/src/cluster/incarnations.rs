@@ -40,7 +40,7 @@ const DELAYED_REQUESTS: u64 = 4;
 
 /// Kills of processes that were started again.
 #[derive(Clone, Copy, Default, Debug)]
-pub struct Kills {
+pub(crate) struct Kills {
     /// How many.
     pub all: u64,
     /// How many hit one that had been in its rounds and had never said a decision.
@@ -48,7 +48,7 @@ pub struct Kills {
 }
 
 /// What became of all of them.
-pub struct Lived {
+pub(crate) struct Lived {
     /// By process.
     pub processes: Vec<Process>,
     /// The kills of processes that were to restart.
@@ -89,7 +89,7 @@ enum Event {
 }
 
 /// Processes that run, or will again.
-pub struct Lives<'a> {
+pub(crate) struct Lives<'a> {
     plan: &'a Plan<'a>,
     file: &'a Path,
     start: Instant,
@@ -116,7 +116,7 @@ pub struct Lives<'a> {
 
 impl<'a> Lives<'a> {
     /// Starts no process yet. `file` is the cluster file.
-    pub fn new(plan: &'a Plan<'a>, file: &'a Path, start: Instant) -> Self {
+    pub(crate) fn new(plan: &'a Plan<'a>, file: &'a Path, start: Instant) -> Self {
         let n = plan.args.n();
         let (send, news) = channel();
         let processes = (0..n).map(|_| Process::default()).collect();
@@ -142,7 +142,7 @@ impl<'a> Lives<'a> {
     }
 
     /// Runs all processes until the last one has ended.
-    pub fn run(mut self) -> Result<Lived, Failure> {
+    pub(crate) fn run(mut self) -> Result<Lived, Failure> {
         let begun = (0..self.lives.len()).try_for_each(|id| self.begin(id));
         let lived = begun.and_then(|()| self.follow());
         if lived.is_err() {

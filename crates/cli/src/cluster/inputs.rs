@@ -26,7 +26,7 @@ fn rejoined(pieces: &[String]) -> Vec<String> {
 }
 
 /// One input per process. Default inputs differ, unless `#[initial]` allows only equal ones.
-pub fn inputs(
+pub(crate) fn inputs(
     entry: &Entry,
     args: &args::Cluster,
     parameters: &Datum,

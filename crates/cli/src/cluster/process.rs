@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 /// What became of one process, in all its lives.
 #[derive(Default)]
-pub struct Process {
+pub(crate) struct Process {
     /// What it said last: output fields and values.
     pub outputs: Vec<(String, String)>,
     /// What it had said before it was killed, and came back.
@@ -48,7 +48,7 @@ pub struct Process {
 
 /// What the cluster has to do after a line of a process.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reaction {
+pub(crate) enum Reaction {
     None,
     /// The process has no request.
     SendRequest,
@@ -56,12 +56,12 @@ pub enum Reaction {
 
 impl Process {
     /// Whether it has something to forget, and something to decide.
-    pub fn is_undecided(&self) -> bool {
+    pub(crate) fn is_undecided(&self) -> bool {
         self.entered && self.outputs.is_empty() && self.before.is_empty()
     }
 
     /// How it has failed, if it has.
-    pub fn failure(&self) -> Option<String> {
+    pub(crate) fn failure(&self) -> Option<String> {
         let why = self.errors.last().map_or(String::new(), |error| format!(": {error}"));
         match self.code {
             Some(0) => None,
@@ -75,13 +75,13 @@ impl Process {
     }
 
     /// How many of its rounds ended while `ready` returned `Block`.
-    pub fn left_below_ready(&self) -> u64 {
+    pub(crate) fn left_below_ready(&self) -> u64 {
         self.end.as_ref().and_then(|end| end["counters"]["left_below_ready"].as_u64()).unwrap_or(0)
     }
 
     /// What it had said before a crash, and what it says now of the same: two things, where there
     /// must be one.
-    pub fn contradiction(&self) -> Option<(String, String)> {
+    pub(crate) fn contradiction(&self) -> Option<(String, String)> {
         let differs = |(field, value): &&(String, String)| {
             self.before.iter().any(|(f, v)| f == field && v != value)
         };
@@ -91,7 +91,7 @@ impl Process {
     }
 
     /// It was killed, and will come back.
-    pub fn crash(&mut self) {
+    pub(crate) fn crash(&mut self) {
         let mut before = std::mem::take(&mut self.before);
         before.append(&mut self.outputs);
         let Process { restarts, entered, requests_read, has_rejected, acknowledged, lost, .. } =
@@ -109,7 +109,7 @@ impl Process {
     }
 
     /// A line that `run --json` prints for a long-lived process.
-    pub fn hear_long_lived(&mut self, line: &str) -> Reaction {
+    pub(crate) fn hear_long_lived(&mut self, line: &str) -> Reaction {
         let mut event = serde_json::from_str::<Value>(line).unwrap_or_default();
         let (field, round) =
             (event["field"].as_str().unwrap_or_default().to_string(), event["round"].as_u64());
@@ -153,7 +153,7 @@ impl Process {
     }
 
     /// A line that `run --json` prints.
-    pub fn hear(&mut self, line: &str) {
+    pub(crate) fn hear(&mut self, line: &str) {
         let Ok(event) = serde_json::from_str::<Value>(line) else {
             self.errors.push(format!("not JSON: {line}"));
             return;

@@ -10,7 +10,7 @@ use std::fmt;
 use std::time::Duration;
 
 /// What the members have committed, and when. Times count from the start of the cluster.
-pub struct Commits {
+pub(crate) struct Commits {
     pub log: LogOutput,
     members: Vec<Member>,
     /// When each entry was first reported.
@@ -31,7 +31,7 @@ struct Member {
 
 /// What the time after the last fault shows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Progress {
+pub(crate) enum Progress {
     /// Every connected member has committed a request and kept up, in the second half of that time.
     Shown,
     /// A member has not, but the run was too short to tell why.
@@ -41,7 +41,7 @@ pub enum Progress {
 
 /// What a member waited for at the end of the run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Wait {
+pub(crate) struct Wait {
     member: usize,
     time: Duration,
     /// The first entry that it lacks; `None` if it waits for its own request.
@@ -59,23 +59,23 @@ impl fmt::Display for Wait {
 }
 
 impl Commits {
-    pub fn new(log: LogOutput, n: usize) -> Commits {
+    pub(crate) fn new(log: LogOutput, n: usize) -> Commits {
         let members = vec![Member::default(); n];
         Commits { log, members, appended_at: vec![], calm_since: Duration::ZERO, ended_at: None }
     }
 
     /// The numbered request that a member waits for.
-    pub fn request(&self, id: usize) -> Option<Datum> {
+    pub(crate) fn request(&self, id: usize) -> Option<Datum> {
         self.log.request(id, self.members.len(), self.members[id].serial)
     }
 
     /// How many entries a member has reported, in any of its lives.
-    pub fn length(&self, id: usize) -> usize {
+    pub(crate) fn length(&self, id: usize) -> usize {
         self.members[id].length
     }
 
     /// Notes the next entry of a member.
-    pub fn append(&mut self, id: usize, entry: Datum, now: Duration) {
+    pub(crate) fn append(&mut self, id: usize, entry: Datum, now: Duration) {
         let requests = self.log.requests_in(&[entry]);
         let is_own = self.request(id).is_some_and(|request| requests.contains(&request));
 
@@ -91,18 +91,18 @@ impl Commits {
     }
 
     /// Notes that a process has started or was killed.
-    pub fn disturb(&mut self, now: Duration) {
+    pub(crate) fn disturb(&mut self, now: Duration) {
         if self.ended_at.is_none() {
             self.calm_since = now;
         }
     }
 
-    pub fn end(&mut self, now: Duration) {
+    pub(crate) fn end(&mut self, now: Duration) {
         self.ended_at.get_or_insert(now);
     }
 
     /// `None` if no member is connected. A wait of `limit` is a stall.
-    pub fn progress(&self, connected: &[usize], limit: Duration) -> Option<Progress> {
+    pub(crate) fn progress(&self, connected: &[usize], limit: Duration) -> Option<Progress> {
         let end = self.ended_at?;
         let since = |at: Duration| end.saturating_sub(at.max(self.calm_since));
         let waits = connected.iter().flat_map(|&member| {

@@ -268,7 +268,11 @@ impl Plan<'_> {
 }
 
 /// What the kills were good for.
-pub fn crashes(is_long_lived: bool, Kills { all, undecided }: Kills, recovered: usize) -> String {
+pub(crate) fn crashes(
+    is_long_lived: bool,
+    Kills { all, undecided }: Kills,
+    recovered: usize,
+) -> String {
     let kills = if is_long_lived {
         format!("kills: {all}")
     } else {

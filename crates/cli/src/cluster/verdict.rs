@@ -20,7 +20,7 @@ use heardof_sim::Judgement;
 
 /// What a run shows.
 #[derive(Default)]
-pub struct Assessment {
+pub(crate) struct Assessment {
     pub problems: Vec<String>,
     pub doubts: Vec<String>,
     /// What limits the result without changing it.
@@ -31,7 +31,7 @@ pub struct Assessment {
 
 impl Assessment {
     /// Adds what the clients saw. They saw it also where an assumption failed.
-    pub fn add_history(&mut self, judgement: &Judgement, found: &Findings) {
+    pub(crate) fn add_history(&mut self, judgement: &Judgement, found: &Findings) {
         let Judgement { answers, linearizable, violation, .. } = judgement;
         if let Some(violation) = violation {
             let excuse =
@@ -44,7 +44,7 @@ impl Assessment {
         }
     }
 
-    pub fn verdict(&self) -> Verdict {
+    pub(crate) fn verdict(&self) -> Verdict {
         Verdict::of(self.problems.is_empty()).and(if self.doubts.is_empty() {
             Verdict::Holds
         } else {

@@ -39,7 +39,7 @@ fn headline(model: &Model<'_>, Failed { run, process, call, cause, .. }: &Failed
     format!("{process}, {} {place}: {problem}", call.op.name())
 }
 
-pub fn text(
+pub(crate) fn text(
     model: &Model<'_>,
     args: &args::Conform,
     (failed, others): Failures<'_>,
@@ -83,7 +83,7 @@ pub fn text(
     lines.join("\n")
 }
 
-pub fn json(model: &Model<'_>, (failed, others): Failures<'_>, saved: &Saved) -> Value {
+pub(crate) fn json(model: &Model<'_>, (failed, others): Failures<'_>, saved: &Saved) -> Value {
     let mut figures = difference(model, failed);
     figures["scenario"] = json!(saved.as_ref().ok().map(|path| path.display().to_string()));
     figures["others"] = others.iter().map(|other| difference(model, other)).collect();

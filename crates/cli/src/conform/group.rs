@@ -8,12 +8,12 @@
 use std::process::{Child, Command};
 
 /// `None` on a system without process groups or without a shell.
-pub struct Group(Option<Child>);
+pub(crate) struct Group(Option<Child>);
 
 impl Group {
     /// A new group, which `command` will join.
     #[cfg(unix)]
-    pub fn of(command: &mut Command) -> Group {
+    pub(crate) fn of(command: &mut Command) -> Group {
         use std::os::unix::process::CommandExt;
         use std::process::Stdio;
 
@@ -33,7 +33,7 @@ impl Group {
         Group(None)
     }
 
-    pub fn kill(&mut self) {
+    pub(crate) fn kill(&mut self) {
         // `wait` closes the input first. It fails only if the leader is gone.
         let _ = self.0.as_mut().map(Child::wait);
     }

@@ -20,7 +20,7 @@ const MAX_LINE_BYTES: u64 = 16 << 20;
 /// The standard library cannot wait for a process with a deadline.
 const EXIT_POLL: Duration = Duration::from_millis(2);
 
-pub struct Program {
+pub(crate) struct Program {
     child: Child,
     group: Group,
     /// `None` closes the standard input.
@@ -31,7 +31,7 @@ pub struct Program {
 
 impl Program {
     /// `None` without words. The program shares our standard error.
-    pub fn start(words: &[OsString], timeout: Duration) -> Result<Option<Program>, Failure> {
+    pub(crate) fn start(words: &[OsString], timeout: Duration) -> Result<Option<Program>, Failure> {
         let [name, arguments @ ..] = words else { return Ok(None) };
         let mut command = Command::new(name);
         command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped());
@@ -55,7 +55,7 @@ impl Program {
         Ok(Some(Program { child, group, calls: Some(calls), answers, timeout }))
     }
 
-    pub fn ask(&mut self, line: &str) -> io::Result<String> {
+    pub(crate) fn ask(&mut self, line: &str) -> io::Result<String> {
         if let Some(calls) = &self.calls {
             let _ = calls.send(format!("{line}\n"));
         }
@@ -75,7 +75,7 @@ impl Program {
     }
 
     /// Closes the input. The program has to exit with success, and to write nothing more.
-    pub fn finish(mut self) -> io::Result<()> {
+    pub(crate) fn finish(mut self) -> io::Result<()> {
         self.calls = None;
         if self.answers.recv_timeout(self.timeout).is_ok() {
             return Err(io::Error::other("the program wrote more lines than it read"));

@@ -13,7 +13,7 @@ use std::fmt;
 use std::path::Path;
 use std::time::Duration;
 
-pub struct Report<'a> {
+pub(crate) struct Report<'a> {
     args: &'a args::Conform,
     algorithm: &'a Algorithm,
     mutants: usize,
@@ -32,7 +32,7 @@ enum Outcome {
 
 /// The sampled runs that the program has played.
 #[derive(Default)]
-pub struct Tested {
+pub(crate) struct Tested {
     runs: usize,
     /// The most of one run.
     processes: usize,
@@ -40,7 +40,7 @@ pub struct Tested {
 }
 
 impl Tested {
-    pub fn add(&mut self, run: &Run) {
+    pub(crate) fn add(&mut self, run: &Run) {
         self.runs += 1;
         self.processes = self.processes.max(run.scenario().setup.n);
         self.rounds = self.rounds.max(run.frames().len() - 1);
@@ -55,7 +55,7 @@ impl fmt::Display for Tested {
 }
 
 impl<'a> Report<'a> {
-    pub fn new(args: &'a args::Conform, algorithm: &'a Algorithm, mutants: usize) -> Self {
+    pub(crate) fn new(args: &'a args::Conform, algorithm: &'a Algorithm, mutants: usize) -> Self {
         let figures = json!({ "algorithm": algorithm.name, "mutants": mutants });
         Report { args, algorithm, mutants, figures, doubts: vec![], outcome: Outcome::Generated }
     }
@@ -72,12 +72,12 @@ impl<'a> Report<'a> {
         }
     }
 
-    pub fn doubt(&mut self, reason: String) {
+    pub(crate) fn doubt(&mut self, reason: String) {
         self.doubts.push(reason);
     }
 
     /// `untaken` describes the branches that no test takes.
-    pub fn suite(&mut self, suite: &Suite, untaken: &[String]) {
+    pub(crate) fn suite(&mut self, suite: &Suite, untaken: &[String]) {
         let rounds: usize = suite.runs.iter().map(|run| run.frames().len() - 1).sum();
         let runs = counted(suite.runs.len(), "run");
         self.say(&format!("{}: {runs}, {} in all", self.algorithm.name, counted(rounds, "round")));
@@ -129,7 +129,7 @@ impl<'a> Report<'a> {
     }
 
     /// `untaken` describes the branches that neither they nor the suite take.
-    pub fn samples(&mut self, tested: &Tested, untaken: &[String]) {
+    pub(crate) fn samples(&mut self, tested: &Tested, untaken: &[String]) {
         let Tested { runs, processes, rounds } = tested;
         self.say(&match runs {
             0 => "tested: only the runs of the suite".into(),
@@ -150,13 +150,13 @@ impl<'a> Report<'a> {
         untaken.iter().for_each(|branch| self.say(&format!("  {branch}")));
     }
 
-    pub fn written(&mut self, directory: &Path) {
+    pub(crate) fn written(&mut self, directory: &Path) {
         self.say(&format!("written: {}", directory.display()));
         self.figures["written"] = json!(directory.display().to_string());
     }
 
     /// No test has failed. `killed` mutants would have.
-    pub fn tally(&mut self, tally: &Tally, killed: usize) {
+    pub(crate) fn tally(&mut self, tally: &Tally, killed: usize) {
         let Tally { tests, rounds, diverted, shortened, undecided, .. } = *tally;
         let [mut always, mut partly, mut never] = [vec![], vec![], vec![]];
         for part in Part::all(self.algorithm) {
@@ -206,7 +206,7 @@ impl<'a> Report<'a> {
         });
     }
 
-    pub fn difference(&mut self, text: &str, figures: Value) {
+    pub(crate) fn difference(&mut self, text: &str, figures: Value) {
         // Wrapping would break the values and the command.
         if !self.args.json {
             println!("{text}");
@@ -215,7 +215,7 @@ impl<'a> Report<'a> {
         self.outcome = Outcome::Differs;
     }
 
-    pub fn finish(mut self, time: Duration) -> Verdict {
+    pub(crate) fn finish(mut self, time: Duration) -> Verdict {
         let (verdict, line) = match self.outcome {
             Outcome::Differs => {
                 (Verdict::Violated, "fails: the program differs from the model".into())

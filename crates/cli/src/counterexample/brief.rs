@@ -27,7 +27,7 @@ const MIN_TEXT_WIDTH: usize = 50;
 
 /// The first rounds of a run are those of an earlier run.
 #[derive(Clone, Copy)]
-pub struct Shared<'a> {
+pub(crate) struct Shared<'a> {
     /// The function that the earlier run belongs to.
     pub name: &'a str,
     pub rounds: usize,
@@ -35,7 +35,7 @@ pub struct Shared<'a> {
 
 /// A run to print.
 #[derive(Clone, Copy)]
-pub struct Brief<'a> {
+pub(crate) struct Brief<'a> {
     pub a: &'a Algorithm,
     pub typed: &'a Typed,
     pub run: &'a Counterexample,
@@ -71,7 +71,7 @@ impl Text {
 }
 
 impl Brief<'_> {
-    pub fn text(self, shared: Option<Shared<'_>>) -> String {
+    pub(crate) fn text(self, shared: Option<Shared<'_>>) -> String {
         let Brief { run, loop_start, .. } = self;
         let has_coordinator =
             self.typed.visibly_has(self.typed.all_functions(), Effects::COORDINATOR);
@@ -283,7 +283,7 @@ impl Brief<'_> {
 }
 
 /// The lines that say why a claim is false.
-pub fn why(reason: &Reason) -> String {
+pub(crate) fn why(reason: &Reason) -> String {
     const LABEL: &str = "  why: ";
     let lines =
         reason.lines().into_iter().flat_map(|line| Text::of(line).lines(WIDTH - LABEL.len()));

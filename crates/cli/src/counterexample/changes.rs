@@ -8,7 +8,7 @@ use heardof_core::Datum;
 const MAX_WHOLE_VALUE: usize = 32;
 
 /// The fields of a state as `name: value`, except those that are `left_out`.
-pub fn fields(state: &Datum, left_out: &[&str]) -> Vec<String> {
+pub(crate) fn fields(state: &Datum, left_out: &[&str]) -> Vec<String> {
     match state {
         Datum::Struct(_, names, values) => names
             .iter()
@@ -21,7 +21,7 @@ pub fn fields(state: &Datum, left_out: &[&str]) -> Vec<String> {
 }
 
 /// The fields that differ, with their new values.
-pub fn changes(before: &Datum, after: &Datum) -> Vec<String> {
+pub(crate) fn changes(before: &Datum, after: &Datum) -> Vec<String> {
     let mut found = vec![];
     match (before, after) {
         (Datum::Struct(_, names, old), Datum::Struct(_, _, new)) if is_record(after) => {

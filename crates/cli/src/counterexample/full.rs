@@ -8,7 +8,7 @@ use heardof_core::{Datum, Pid};
 
 /// A run: the states at the start, and a table for each round with heard-of sets and states after
 /// it.
-pub fn text(a: &Algorithm, run: &Counterexample) -> String {
+pub(crate) fn text(a: &Algorithm, run: &Counterexample) -> String {
     let mut states = run.before.clone();
     let mut rows = vec![vec![
         "process".to_string(),

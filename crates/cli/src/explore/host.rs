@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-pub struct LocalHost<'a> {
+pub(crate) struct LocalHost<'a> {
     /// `None` if the algorithm has no file that can change.
     file: Option<&'a str>,
     sources: Vec<File>,
@@ -23,7 +23,7 @@ pub struct LocalHost<'a> {
 }
 
 impl<'a> LocalHost<'a> {
-    pub fn new(file: Option<&'a str>, sources: Vec<File>, registry: &'a Registry) -> Self {
+    pub(crate) fn new(file: Option<&'a str>, sources: Vec<File>, registry: &'a Registry) -> Self {
         LocalHost { file, sources, registry, contents: None, start: now() }
     }
 }

@@ -39,14 +39,14 @@ const RECORDED_ROUNDS: usize = 500;
 const CHECK_TIME: Duration = Duration::from_secs(120);
 const CONDITION_TIME: Duration = Duration::from_secs(60);
 
-pub struct Opened {
+pub(crate) struct Opened {
     pub run: Run,
     /// Where it comes from.
     pub remarks: Vec<String>,
     pub is_counterexample: bool,
 }
 
-pub fn open(
+pub(crate) fn open(
     entry: &Entry,
     model: &Model<'_>,
     subject: &Subject,

@@ -35,7 +35,7 @@ enum Question {
 
 type Questions = Sender<(Question, oneshot::Sender<String>)>;
 
-pub fn listen(port: Option<u16>) -> Result<TcpListener, Failure> {
+pub(crate) fn listen(port: Option<u16>) -> Result<TcpListener, Failure> {
     let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
     let listener = port.map_or_else(|| bind(DEFAULT_PORT).or_else(|_| bind(0)), bind);
     listener.map_err(|error| {
@@ -47,7 +47,11 @@ pub fn listen(port: Option<u16>) -> Result<TcpListener, Failure> {
 }
 
 /// Serves the page until the process is interrupted.
-pub fn serve(listener: TcpListener, name: &str, session: &mut Session<'_>) -> Result<(), Failure> {
+pub(crate) fn serve(
+    listener: TcpListener,
+    name: &str,
+    session: &mut Session<'_>,
+) -> Result<(), Failure> {
     let failed = |error: io::Error| Failure::usage(format!("the page cannot be served: {error}"));
     let (address, (questions, asked)) = (listener.local_addr().map_err(failed)?, mpsc::channel());
     let sockets =

@@ -10,7 +10,11 @@ use heardof_judge::File;
 use heardof_judge::history::{self, Call, Counts, Keys, Outcome, Semantics, Violation};
 use serde_json::{Value, json};
 
-pub fn judge(semantics: &Semantics, files: &[File], args: &args::Judge) -> Result<Report, Failure> {
+pub(crate) fn judge(
+    semantics: &Semantics,
+    files: &[File],
+    args: &args::Judge,
+) -> Result<Report, Failure> {
     if args.save.is_some() {
         return Err(Failure::usage("--save: a history has no scenario; use --html"));
     }

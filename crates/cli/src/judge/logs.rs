@@ -32,7 +32,7 @@ struct Finding {
     values: Option<(Vec<String>, String)>,
 }
 
-pub fn judge(entry: &Entry, files: &[File], args: &args::Judge) -> Result<Report, Failure> {
+pub(crate) fn judge(entry: &Entry, files: &[File], args: &args::Judge) -> Result<Report, Failure> {
     if args.pairs || args.html.is_some() {
         return Err(Failure::usage(
             "--pairs and --html are for a history, and the files have none",

@@ -89,7 +89,7 @@ fn shortened(text: &str) -> String {
     String::from_iter(ends.concat())
 }
 
-pub fn text(files: &[File], violation: &Violation) -> Vec<String> {
+pub(crate) fn text(files: &[File], violation: &Violation) -> Vec<String> {
     let (rows, times) = rows(files, violation, MAX_TEXT_ROWS);
     let width = |cell: &dyn Fn(&Row<'_>) -> usize| rows.iter().map(cell).max().unwrap_or(0);
     let first = width(&|row| row.lines.chars().count()).max("lines".len());
@@ -114,7 +114,7 @@ pub fn text(files: &[File], violation: &Violation) -> Vec<String> {
     lines
 }
 
-pub fn html(files: &[File], violation: &Violation) -> String {
+pub(crate) fn html(files: &[File], violation: &Violation) -> String {
     let (rows, times) = rows(files, violation, MAX_PAGE_ROWS);
     let percent = |ranks: usize| 100.0 * ranks as f64 / times as f64;
     let row = |Row { call, lines, start, end, is_wrong }: &Row<'_>| {

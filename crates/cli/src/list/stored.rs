@@ -10,7 +10,7 @@ const SEPARATOR: &str = " │ ";
 
 /// The cells of an algorithm in the two tables of `list`.
 #[derive(Clone)]
-pub struct Row {
+pub(crate) struct Row {
     /// Problem, faults, rounds, parameters, predicates and native functions.
     pub model: [String; 6],
     /// The claims that are local, about stable outputs, and true in lock-step only.
@@ -18,23 +18,23 @@ pub struct Row {
 }
 
 /// The stored rows that are up to date, by algorithm.
-pub struct StoredRows(BTreeMap<&'static str, Row>);
+pub(crate) struct StoredRows(BTreeMap<&'static str, Row>);
 
 impl StoredRows {
-    pub fn of(registry: &Registry) -> StoredRows {
+    pub(crate) fn of(registry: &Registry) -> StoredRows {
         let mut lines = registry.listing().lines();
         let is_current = lines.next().is_some_and(|first| first == heading(registry));
         StoredRows(lines.filter(|_| is_current).filter_map(parse).collect())
     }
 
     /// The row of an embedded algorithm. A file may have the same name and another text.
-    pub fn get(&self, entry: &Entry) -> Option<Row> {
+    pub(crate) fn get(&self, entry: &Entry) -> Option<Row> {
         self.0.get(entry.name.as_str()).filter(|_| entry.is_embedded()).cloned()
     }
 }
 
 /// The text that stores the row of each embedded algorithm.
-pub fn text(registry: &Registry, row: fn(&Entry) -> Row) -> String {
+pub(crate) fn text(registry: &Registry, row: fn(&Entry) -> Row) -> String {
     let mut text = heading(registry) + "\n";
     for entry in registry.entries().iter().filter(|entry| entry.is_embedded()) {
         let Row { model, claims } = row(entry);

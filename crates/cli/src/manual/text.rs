@@ -10,7 +10,7 @@ use textwrap::{WordSeparator, WordSplitter, WrapAlgorithm};
 /// The table of contents, among the files of the book.
 const SUMMARY: &str = "SUMMARY.md";
 /// The page that repeats `--help`.
-pub const COMMAND_LINE: &str = "command-line";
+pub(crate) const COMMAND_LINE: &str = "command-line";
 /// Where the files of the book are in the repository.
 const DIRECTORY: [&str; 3] = ["docs", "book", "src"];
 /// Paragraphs wrap at this width. Tables and code keep their lines.
@@ -23,7 +23,7 @@ const NO_BREAK_SPACE: &str = "\u{a0}";
 
 /// The book, or a selection of it.
 #[derive(Clone, Copy)]
-pub struct Book<'a> {
+pub(crate) struct Book<'a> {
     /// The name and the content of each file.
     pub files: &'a [(&'a str, &'a str)],
     /// The titles of the parts and the names of the pages that are left out.
@@ -31,32 +31,32 @@ pub struct Book<'a> {
 }
 
 /// A line of the table of contents.
-pub enum Contents<'a> {
+pub(crate) enum Contents<'a> {
     Part(&'a str),
     Page { name: &'a str, title: &'a str, is_nested: bool },
 }
 
 /// A page in plain text.
-pub struct Page<'a> {
+pub(crate) struct Page<'a> {
     pub name: &'a str,
     /// The first one has the title of the page.
     pub sections: Vec<Section>,
 }
 
 /// A heading, with the text up to the next heading of any level.
-pub struct Section {
+pub(crate) struct Section {
     pub level: usize,
     pub title: String,
     pub text: String,
 }
 
 impl<'a> Book<'a> {
-    pub fn contents(self) -> impl Iterator<Item = Contents<'a>> {
+    pub(crate) fn contents(self) -> impl Iterator<Item = Contents<'a>> {
         self.summary().filter(|(_, is_omitted)| !is_omitted).map(|(line, _)| line)
     }
 
     /// Whether the book has this page, and the selection lacks it.
-    pub fn omits(self, page: &str) -> bool {
+    pub(crate) fn omits(self, page: &str) -> bool {
         self.summary().any(|(line, is_omitted)| {
             is_omitted && matches!(line, Contents::Page { name, .. } if name == page)
         })
@@ -81,14 +81,14 @@ impl<'a> Book<'a> {
     }
 
     /// The pages, in the order of the table of contents.
-    pub fn pages(self) -> impl Iterator<Item = Page<'a>> {
+    pub(crate) fn pages(self) -> impl Iterator<Item = Page<'a>> {
         self.contents().filter_map(move |line| match line {
             Contents::Page { name, .. } => self.page(name),
             Contents::Part(_) => None,
         })
     }
 
-    pub fn page(self, name: &'a str) -> Option<Page<'a>> {
+    pub(crate) fn page(self, name: &'a str) -> Option<Page<'a>> {
         let markdown = self.file(&format!("{name}.md")).filter(|_| !self.omits(name))?;
         let markdown = &self.with_includes(markdown, MAX_INCLUDE_DEPTH);
 
@@ -141,7 +141,7 @@ impl<'a> Book<'a> {
 }
 
 /// The text of consecutive sections, with their headings.
-pub fn joined(sections: &[Section]) -> String {
+pub(crate) fn joined(sections: &[Section]) -> String {
     let written = sections.iter().map(|Section { level, title, text }| {
         format!("{} {title}\n\n{text}", "#".repeat(*level)).trim_end().to_string() + "\n"
     });
@@ -149,7 +149,7 @@ pub fn joined(sections: &[Section]) -> String {
 }
 
 /// Wraps at spaces alone, so that no path or flag is split.
-pub fn at_spaces<'a>(columns: usize) -> textwrap::Options<'a> {
+pub(crate) fn at_spaces<'a>(columns: usize) -> textwrap::Options<'a> {
     textwrap::Options::new(columns)
         .break_words(false)
         .word_separator(WordSeparator::AsciiSpace)

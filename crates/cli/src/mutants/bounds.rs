@@ -11,7 +11,7 @@ use heardof_core::Datum;
 use heardof_core::ir::Algorithm;
 use std::ops::RangeInclusive;
 
-pub struct Bounds<'a> {
+pub(crate) struct Bounds<'a> {
     original: &'a Algorithm,
     phases: Option<usize>,
     /// The parameter that `--roles` fixes.
@@ -20,7 +20,7 @@ pub struct Bounds<'a> {
 
 impl<'a> Bounds<'a> {
     /// Refuses roles that the constraints exclude, because every mutant would survive them.
-    pub fn new(entry: &'a Entry, args: &args::Mutants) -> Result<Self, Failure> {
+    pub(crate) fn new(entry: &'a Entry, args: &args::Mutants) -> Result<Self, Failure> {
         let original = entry.machine.algorithm();
         let mut bounds = Bounds { original, phases: args.phases, roles: None };
         let Some(given) = &args.roles.roles else { return Ok(bounds) };
@@ -33,13 +33,13 @@ impl<'a> Bounds<'a> {
         }
     }
 
-    pub fn options(&self, n: usize) -> Options {
+    pub(crate) fn options(&self, n: usize) -> Options {
         let parameters = self.roles.iter().cloned().collect();
         Options { parameters, ..goal_options(self.original, n, self.phases) }
     }
 
     /// A mutant with finitely many states gets all its phases, hence "at least".
-    pub fn text(&self, sizes: RangeInclusive<usize>) -> String {
+    pub(crate) fn text(&self, sizes: RangeInclusive<usize>) -> String {
         let values = counted(self.options(*sizes.end()).values.count(*sizes.end()), "value");
         let phases = |n: usize| self.options(n).phases(self.original, n);
         let group = |sizes: &[usize]| match sizes {

@@ -9,7 +9,7 @@ use heardof_check::mutants::{Matrix, Reasons, Row};
 
 /// The mutants by what became of them; ids in the order of the text.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// Killed by the check and proved by the prover: one of the two is wrong. With what killed it.
     pub contradictions: Vec<(String, String)>,
     /// Not killed, and proved for every n: as right as the original, as far as the specification
@@ -27,7 +27,7 @@ pub struct Outcome {
 
 impl Outcome {
     /// Of a matrix of all mutants, and of what the prover says of each row, if it was asked.
-    pub fn new(matrix: &Matrix, proved: Option<&[Proved]>, reasons: &Reasons) -> Outcome {
+    pub(crate) fn new(matrix: &Matrix, proved: Option<&[Proved]>, reasons: &Reasons) -> Outcome {
         let survivors = reasons.pair(matrix);
         let in_full = |row: &Row| {
             let number = matrix.rows.iter().position(|r| r.id == row.id);

@@ -32,7 +32,7 @@ const HURRY: u32 = 5;
 
 /// What the prover says of a mutant.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Proved {
+pub(crate) enum Proved {
     /// Every condition is proved, nothing is left uncovered, and the formulas pass the cross-check.
     InFull,
     /// A condition has a counterexample to induction, which may be unreachable.
@@ -60,7 +60,7 @@ enum Known {
 }
 
 /// The prover with what it has found so far.
-pub struct Prover<'a> {
+pub(crate) struct Prover<'a> {
     settings: &'a Settings,
     known: Mutex<BTreeMap<String, Known>>,
     /// A component that is not proved. The proofs of all mutants assume its properties.
@@ -73,7 +73,7 @@ impl<'a> Prover<'a> {
     ///
     /// # Errors
     /// When the solver cannot be started or dies.
-    pub fn new(
+    pub(crate) fn new(
         original: &Algorithm,
         settings: &'a Settings,
     ) -> Result<(Prover<'a>, usize, usize), SolverError> {
@@ -102,7 +102,7 @@ impl<'a> Prover<'a> {
     ///
     /// # Errors
     /// When the solver cannot be started or dies.
-    pub fn judge(
+    pub(crate) fn judge(
         &self,
         mutants: &[Mutant],
         done: &(dyn Fn(usize) + Sync),

@@ -31,7 +31,7 @@ fn by_prover(proved: &Proved) -> String {
 }
 
 /// The table, the sums, and the mutants that need a word.
-pub fn print(results: &Results<'_>) {
+pub(crate) fn print(results: &Results<'_>) {
     let range = results
         .matrix
         .as_ref()
@@ -110,7 +110,7 @@ fn outcome(found: &Outcome, partial: bool) {
 }
 
 /// The same for machines.
-pub fn to_json(results: &Results<'_>) -> Value {
+pub(crate) fn to_json(results: &Results<'_>) -> Value {
     let rows: Vec<Value> = results
         .mutants
         .iter()

@@ -17,7 +17,7 @@ const VACUITY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The extension runs on the evaluator, so the written functions are compared with compiled code
 /// first. Code without overflow checks has no defined result to compare with.
-pub fn compare_compiled(registry: &Registry, entry: &Entry) -> Result<(), Failure> {
+pub(crate) fn compare_compiled(registry: &Registry, entry: &Entry) -> Result<(), Failure> {
     if !entry.is_compiled || registry.wraps() {
         return Ok(());
     }
@@ -30,7 +30,7 @@ pub fn compare_compiled(registry: &Registry, entry: &Entry) -> Result<(), Failur
 }
 
 /// The advice after a failed proof, if the history of some round has no name.
-pub fn history_advice(entry: &Entry) -> Option<String> {
+pub(crate) fn history_advice(entry: &Entry) -> Option<String> {
     let algorithm = entry.machine.algorithm();
     let extension = Extension::of(algorithm)?;
     let rounds = algorithm.rounds.iter().zip(extension.histories());
@@ -52,7 +52,7 @@ pub fn history_advice(entry: &Entry) -> Option<String> {
 
 /// The timeout of the test for vacuity. The model of a history is a table over all parts of a
 /// message, so a search that does not succeed at once uses all its time for each set of hypotheses.
-pub fn vacuity_timeout(entry: &Entry, timeout: Duration) -> Duration {
+pub(crate) fn vacuity_timeout(entry: &Entry, timeout: Duration) -> Duration {
     if has_late_messages(entry.machine.algorithm()) {
         timeout.min(VACUITY_TIMEOUT)
     } else {

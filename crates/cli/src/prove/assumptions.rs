@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 #[derive(Default)]
-pub struct Assumptions {
+pub(crate) struct Assumptions {
     list: Vec<Assumption>,
     /// The calculations that fit for the stated sizes.
     slow: BTreeSet<Place>,
@@ -20,7 +20,7 @@ pub struct Assumptions {
 }
 
 impl Assumptions {
-    pub fn of(entry: &Entry) -> Assumptions {
+    pub(crate) fn of(entry: &Entry) -> Assumptions {
         let typed = entry.program();
         let mut list = assumptions::of_typed(&typed);
 
@@ -41,7 +41,7 @@ impl Assumptions {
     }
 
     /// A line for each guarantee, and one for the numbers.
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         let (numbers, others): (Vec<_>, Vec<_>) =
             self.list.iter().partition(|assumption| assumption.kind == Kind::Numbers);
         let line = |guarantee: Guarantee| {
@@ -56,7 +56,7 @@ impl Assumptions {
     }
 
     /// All of them on one line.
-    pub fn summary(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         format!(
             "all assumptions: {}",
             Vec::from_iter(self.list.iter().map(without_places)).join("; ")
@@ -64,7 +64,7 @@ impl Assumptions {
     }
 
     /// Each assumption for a proof record. It omits the lines of numbers, which a comment moves.
-    pub fn statements(&self) -> Vec<String> {
+    pub(crate) fn statements(&self) -> Vec<String> {
         let one = |assumption: &Assumption| {
             format!("{} ({})", without_places(assumption), assumption.guarantee)
         };
@@ -78,7 +78,7 @@ impl Assumptions {
     }
 
     /// The field `assumptions` of `--json`.
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         let one = |assumption: &Assumption| {
             json!({
                 "kind": assumption.kind.to_string(),
@@ -91,7 +91,7 @@ impl Assumptions {
     }
 
     /// The field `unbounded_numbers`.
-    pub fn numbers_json(&self) -> Value {
+    pub(crate) fn numbers_json(&self) -> Value {
         let one = |Place { line, function }: &Place| json!({ "function": function, "line": line });
         self.slow.iter().map(one).collect()
     }

@@ -14,11 +14,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// The most seconds for lowering an algorithm, and for the solver's check of one certificate.
-pub const LIMIT: u64 = 60;
+pub(crate) const LIMIT: u64 = 60;
 
 /// The file of each condition and each step, by its name. No two share a file: `a/b_c` and `a_b/c`
 /// are told apart by a number.
-pub fn file_names(algorithm: &str, problem: &Problem) -> BTreeMap<String, String> {
+pub(crate) fn file_names(algorithm: &str, problem: &Problem) -> BTreeMap<String, String> {
     let (mut files, mut uses) = (BTreeMap::new(), BTreeMap::<String, usize>::new());
     for condition in with_steps(problem) {
         files.entry(condition.name.clone()).or_insert_with(|| {
@@ -50,7 +50,11 @@ fn has_line(condition: &Condition) -> bool {
 
 /// The conditions with a line that `file` may prove: those of the function and the operation in its
 /// name, whatever numbers follow. Only a check of the certificate shows which of them it proves.
-pub fn candidates<'a>(algorithm: &str, problem: &'a Problem, file: &str) -> Vec<&'a Condition> {
+pub(crate) fn candidates<'a>(
+    algorithm: &str,
+    problem: &'a Problem,
+    file: &str,
+) -> Vec<&'a Condition> {
     let Some(numbered) = file.strip_suffix(".cert") else { return vec![] };
     let operation = numbered.trim_end_matches(|c: char| c.is_ascii_digit() || "_.#~".contains(c));
 
@@ -64,7 +68,7 @@ pub fn candidates<'a>(algorithm: &str, problem: &'a Problem, file: &str) -> Vec<
 
 /// One file for each condition that was proved by ground formulas. `problem` may have only some of
 /// the algorithm's conditions.
-pub fn write(
+pub(crate) fn write(
     entry: &Entry,
     folder: &Path,
     problem: &Problem,
@@ -110,7 +114,7 @@ fn inferred_path(entry: &Entry, folder: &Path) -> PathBuf {
 
 /// Stores the source of the inferred functions that are not in the algorithm's own file, or removes
 /// that of an earlier proof.
-pub fn write_inferred(entry: &Entry, folder: &Path, source: &str) -> Result<(), Failure> {
+pub(crate) fn write_inferred(entry: &Entry, folder: &Path, source: &str) -> Result<(), Failure> {
     let path = inferred_path(entry, folder);
     let written = match source {
         "" if path.exists() => std::fs::remove_file(&path),
@@ -122,7 +126,7 @@ pub fn write_inferred(entry: &Entry, folder: &Path, source: &str) -> Result<(), 
 
 /// The entry with the stored inferred functions, if there are some. They are claims, and need
 /// certificates like written ones.
-pub fn with_inferred(entry: &Entry, folder: &Path) -> Result<Option<Entry>, Failure> {
+pub(crate) fn with_inferred(entry: &Entry, folder: &Path) -> Result<Option<Entry>, Failure> {
     let path = inferred_path(entry, folder);
     let failed = |why: String| {
         Failure::usage(format!(
@@ -140,7 +144,7 @@ pub fn with_inferred(entry: &Entry, folder: &Path) -> Result<Option<Entry>, Fail
 }
 
 /// Every condition, followed by its steps.
-pub fn with_steps(problem: &Problem) -> impl Iterator<Item = &Condition> {
+pub(crate) fn with_steps(problem: &Problem) -> impl Iterator<Item = &Condition> {
     problem
         .conditions
         .iter()

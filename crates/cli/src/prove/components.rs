@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Each entry behind its components, at any depth.
-pub fn with_components<'a>(entries: &[&'a Entry]) -> Vec<&'a Entry> {
+pub(crate) fn with_components<'a>(entries: &[&'a Entry]) -> Vec<&'a Entry> {
     let mut all = vec![];
     for entry in entries {
         all.extend(with_components(&Vec::from_iter(entry.components())));
@@ -27,7 +27,7 @@ pub fn with_components<'a>(entries: &[&'a Entry]) -> Vec<&'a Entry> {
 
 /// The entry for the prover, if it has components, a generic object, late messages, restarts or
 /// clients.
-pub fn contracted(
+pub(crate) fn contracted(
     registry: &Registry,
     entry: &Entry,
     timeout: Duration,
@@ -56,7 +56,7 @@ pub fn contracted(
 
 /// The algorithm for the prover: with its late messages and restarts, or else with the contracts of
 /// its components. Those were proved without these faults. An object also asserts its calls.
-pub fn contracts(algorithm: &Algorithm) -> Result<Algorithm, Failure> {
+pub(crate) fn contracts(algorithm: &Algorithm) -> Result<Algorithm, Failure> {
     let result = if calls::needs_assertions(algorithm) {
         calls::with_assertions(algorithm.clone()).and_then(|asserted| with_contracts(&asserted))
     } else {
@@ -67,19 +67,19 @@ pub fn contracts(algorithm: &Algorithm) -> Result<Algorithm, Failure> {
 
 /// The verdicts so far, by the name and the digest of the algorithm.
 #[derive(Default)]
-pub struct Verdicts(BTreeMap<(String, String), Verdict>);
+pub(crate) struct Verdicts(BTreeMap<(String, String), Verdict>);
 
 impl Verdicts {
-    pub fn record(&mut self, entry: &Entry, verdict: Verdict) {
+    pub(crate) fn record(&mut self, entry: &Entry, verdict: Verdict) {
         self.0.insert((entry.name.clone(), entry.digest()), verdict);
     }
 
-    pub fn are_components_proved(&self, entry: &Entry) -> bool {
+    pub(crate) fn are_components_proved(&self, entry: &Entry) -> bool {
         entry.components().iter().all(|inner| self.is_proved(inner))
     }
 
     /// Turns "proved" into "unknown" unless every component of `entry` is proved.
-    pub fn withhold(&self, entry: &Entry, requirements: &mut [(&Requirement, Status)]) {
+    pub(crate) fn withhold(&self, entry: &Entry, requirements: &mut [(&Requirement, Status)]) {
         let Some(open) = entry.components().iter().find(|inner| !self.is_proved(inner)) else {
             return;
         };
@@ -90,7 +90,7 @@ impl Verdicts {
     }
 
     /// What the conditions of `entry` assume of each component, and require for it.
-    pub fn usage(&self, entry: &Entry, problem: &Problem) -> Vec<Usage> {
+    pub(crate) fn usage(&self, entry: &Entry, problem: &Problem) -> Vec<Usage> {
         let contracts = Contract::all(entry.machine.algorithm());
         let mut contracts = contracts.iter();
         let usage = |inner: &Entry| {
@@ -113,7 +113,7 @@ impl Verdicts {
 
 /// The role of one component in a proof.
 #[derive(Default)]
-pub struct Usage {
+pub(crate) struct Usage {
     name: String,
     algorithm: String,
     is_proved: bool,
@@ -154,7 +154,7 @@ impl Usage {
         usage
     }
 
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let verdict = if self.is_proved { "proved" } else { "NOT PROVED" };
         let mut text = format!("component {} ({}): {verdict}\n", self.name, self.algorithm);
         let lists = [
@@ -168,7 +168,7 @@ impl Usage {
         text
     }
 
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         json!({
             "component": self.name, "algorithm": self.algorithm, "proved": self.is_proved,
             "assumed": self.assumed, "not_assumed": self.not_assumed, "required": self.required,

@@ -19,7 +19,7 @@ const LOWERING_PASSES: usize = 4;
 const MIN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The formulas of an algorithm, as a stage of the command.
-pub fn lower(entry: &Entry, timeout: Duration) -> Lowering {
+pub(crate) fn lower(entry: &Entry, timeout: Duration) -> Lowering {
     let work = times(timeout.max(MIN_TIMEOUT), LOWERING_PASSES);
     let _stage = stage(&entry.name, "translating to formulas", work);
     lower_machine(&*entry.machine, timeout, Revision::Current)
@@ -36,7 +36,7 @@ fn begin(entries: &[&Entry], timeout: Duration) -> Stage {
 }
 
 /// Compares the formulas of `lowering` with `machine`.
-pub fn run(
+pub(crate) fn run(
     machine: &dyn Machine,
     lowering: &Lowering,
     timeout: Duration,
@@ -45,7 +45,7 @@ pub fn run(
 }
 
 /// The same for an entry, as a stage of the command.
-pub fn of_entry(
+pub(crate) fn of_entry(
     registry: &Registry,
     entry: &Entry,
     lowering: &Lowering,
@@ -56,7 +56,7 @@ pub fn of_entry(
 }
 
 /// The same for several entries, in parallel.
-pub fn of_entries(
+pub(crate) fn of_entries(
     registry: &Registry,
     entries: &[&Entry],
     lowerings: &[Lowering],
@@ -95,14 +95,14 @@ fn compare(
 }
 
 /// Why no verdict can rest on the formulas.
-pub enum Objection {
+pub(crate) enum Objection {
     Disagreement(Box<Disagreement>),
     /// A call of the evaluator has not returned. Every later use of it could hang as well.
     NoResult,
 }
 
 impl Objection {
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         match self {
             Objection::Disagreement(disagreement) => defect(disagreement),
             Objection::NoResult => "cross-check: a function of the algorithm gave no result in \
@@ -113,7 +113,7 @@ impl Objection {
     }
 
     /// The field `cross_check` of `--json`.
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         match self {
             Objection::Disagreement(disagreement) => disagreement_json(disagreement),
             Objection::NoResult => json!({ "timed_out": true, "disagreement": null }),
@@ -122,7 +122,7 @@ impl Objection {
 }
 
 /// How much was compared, then a line for each reason why formulas were not.
-pub fn lines(report: &Report) -> Vec<String> {
+pub(crate) fn lines(report: &Report) -> Vec<String> {
     let mut groups: Vec<(Obstacle, Vec<&str>)> = vec![];
     for (name, obstacle) in report.not_compared() {
         match groups.iter_mut().find(|(known, _)| *known == obstacle) {
@@ -139,7 +139,7 @@ pub fn lines(report: &Report) -> Vec<String> {
 }
 
 /// The message for a disagreement.
-pub fn defect(disagreement: &Disagreement) -> String {
+pub(crate) fn defect(disagreement: &Disagreement) -> String {
     format!(
         "DEFECT OF HEARDOF: the cross-check found that {disagreement}\nThe translation to \
          formulas is wrong, so nothing is proved or refuted. Please report this with the \
@@ -148,7 +148,7 @@ pub fn defect(disagreement: &Disagreement) -> String {
 }
 
 /// The field `cross_check` of `--json`.
-pub fn report_json(report: &Report) -> Value {
+pub(crate) fn report_json(report: &Report) -> Value {
     let not_compared: Vec<Value> = report
         .not_compared()
         .map(|(name, why)| json!({ "formula": name, "why": why.to_string() }))
@@ -161,7 +161,7 @@ pub fn report_json(report: &Report) -> Value {
 }
 
 /// The same field after a disagreement.
-pub fn disagreement_json(disagreement: &Disagreement) -> Value {
+pub(crate) fn disagreement_json(disagreement: &Disagreement) -> Value {
     let Disagreement { formula, mismatch, execution, .. } = disagreement;
     json!({ "disagreement": { "formula": formula, "mismatch": mismatch.to_string(), "execution": execution } })
 }

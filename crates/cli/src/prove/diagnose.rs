@@ -40,7 +40,7 @@ const QUESTIONS_FOR_HINT: u32 =
     QUESTIONS_FOR_SIZES + 2 * (1 + QUESTIONS_FOR_CASES + QUESTIONS_FOR_LEMMAS) + 7;
 
 /// Adds hints to the first conditions that have neither a proof nor a counterexample.
-pub fn add_hints(
+pub(crate) fn add_hints(
     algorithm: &str,
     problem: &Problem,
     judged: &mut [Judged<'_>],
@@ -69,7 +69,7 @@ pub fn add_hints(
 }
 
 /// Prints the hints, and says how to get the others.
-pub fn print_hints(judged: &[Judged<'_>]) {
+pub(crate) fn print_hints(judged: &[Judged<'_>]) {
     let texts = judged.iter().filter_map(|j| Some(j.hint.as_ref()?.text(&j.proof.name)));
     let texts = Vec::from_iter(texts);
     texts.iter().for_each(|text| print!("\n{text}"));

@@ -29,11 +29,11 @@ const MAX_WORK: Duration = Duration::from_secs(1);
 const MIN_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// `None` if it gave no result in time.
-pub struct Execution(Option<Tried>);
+pub(crate) struct Execution(Option<Tried>);
 
 impl Execution {
     /// Executes the entry from which `problem` was derived.
-    pub fn of(entry: &Entry, problem: &Problem, timeout: Duration) -> Execution {
+    pub(crate) fn of(entry: &Entry, problem: &Problem, timeout: Duration) -> Execution {
         let conditions = u32::try_from(problem.conditions.len()).unwrap_or(u32::MAX);
         let trial = Trial {
             budget: WORK_PER_CONDITION.saturating_mul(conditions).clamp(MIN_WORK, MAX_WORK),
@@ -50,14 +50,14 @@ impl Execution {
     }
 
     /// The runs that fail, each with a command that shows it again.
-    pub fn runs(&self, entry: &Entry) -> Vec<(Violation, String)> {
+    pub(crate) fn runs(&self, entry: &Entry) -> Vec<(Violation, String)> {
         let command = format!("{} prove {}", program(), entry.argument());
         let violations = self.0.iter().flat_map(|tried| &tried.violations);
         violations.map(|violation| (violation.clone(), command.clone())).collect()
     }
 
     /// The best verdict that remains possible.
-    pub fn verdict(&self) -> Verdict {
+    pub(crate) fn verdict(&self) -> Verdict {
         match &self.0 {
             Some(tried) if !tried.violations.is_empty() => Verdict::Violated,
             Some(tried) if !tried.has_deadlock && !tried.errors.iter().any(is_panic) => {
@@ -68,7 +68,7 @@ impl Execution {
     }
 
     /// Turns "proved" into "unknown" unless the execution agrees.
-    pub fn withhold(&self, requirements: &mut [(&Requirement, Status)]) {
+    pub(crate) fn withhold(&self, requirements: &mut [(&Requirement, Status)]) {
         for (_, status) in requirements {
             if *status == Status::Proved && self.verdict() != Verdict::Holds {
                 *status = Status::Unknown("an execution does not confirm it".into());
@@ -77,7 +77,7 @@ impl Execution {
     }
 
     /// The line of the report.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let Some(Tried { violations, exhausted, long_runs, errors, has_deadlock }) = &self.0 else {
             return "execution: no result in time, so the algorithm is NOT PROVED; raise --timeout"
                 .into();
@@ -108,7 +108,7 @@ impl Execution {
     }
 
     /// The field `execution` of `--json`.
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         let tried = self.0.clone().unwrap_or_default();
         json!({
             "verdict": self.verdict().word(),

@@ -6,7 +6,7 @@ use heardof_prove::prove::{Method, Verdict};
 
 /// Prints the proofs, each with its explanations; from hypotheses that contradict each other there
 /// is none.
-pub fn print(judged: &[Judged<'_>], explanations: &[Vec<Explanation>]) {
+pub(crate) fn print(judged: &[Judged<'_>], explanations: &[Vec<Explanation>]) {
     for (j, found) in judged.iter().zip(explanations).filter(|(j, _)| j.is_proved()) {
         match &j.proof.verdict {
             Verdict::Proved(Method::Quantified) => {
@@ -18,14 +18,14 @@ pub fn print(judged: &[Judged<'_>], explanations: &[Vec<Explanation>]) {
 }
 
 /// Where there is nothing to explain.
-pub const BY_QUANTIFIERS: &str =
+pub(crate) const BY_QUANTIFIERS: &str =
     "The solver proved this with its own quantifier reasoning and reports no steps.";
 /// What a proof begins with.
-pub const SUPPOSE: &str = "Suppose the hypotheses hold and the goal does not. With";
+pub(crate) const SUPPOSE: &str = "Suppose the hypotheses hold and the goal does not. With";
 /// What stands before the steps.
-pub const FOLLOW: &str = "these facts follow, each using the earlier ones:";
+pub(crate) const FOLLOW: &str = "these facts follow, each using the earlier ones:";
 /// What it ends with.
-pub const CONTRADICTION: &str = "These contradict each other, for every n.";
+pub(crate) const CONTRADICTION: &str = "These contradict each other, for every n.";
 
 fn text(explanation: &Explanation) -> String {
     let mut out = format!("{}\n", explanation.condition);

@@ -7,12 +7,12 @@ use heardof_prove::condition::ConditionKind;
 use serde_json::{Value, json};
 
 /// A suggested lemma was tested in systems of up to this many processes.
-pub const TESTED_PROCESSES: u32 = 3;
+pub(crate) const TESTED_PROCESSES: u32 = 3;
 /// A longer formula is cut in the text. JSON has all of it.
 const MAX_FORMULA_CHARS: usize = 1200;
 
 /// What is known of an unknown condition.
-pub struct Hint {
+pub(crate) struct Hint {
     pub goal: String,
     /// The goal is proved wherever one of these is false.
     pub open_case: Vec<String>,
@@ -26,7 +26,7 @@ pub struct Hint {
 }
 
 /// What the user can do.
-pub enum Step {
+pub(crate) enum Step {
     /// Another attempt has found a proof.
     Wait,
     /// There is a counterexample with this many processes.
@@ -41,14 +41,14 @@ pub enum Step {
     Restate(ConditionKind),
 }
 
-pub struct Lemma {
+pub(crate) struct Lemma {
     pub formula: String,
     /// From the hypotheses and the lemmas before it.
     pub is_proved: bool,
 }
 
 impl Hint {
-    pub fn text(&self, condition: &str) -> String {
+    pub(crate) fn text(&self, condition: &str) -> String {
         let mut lines = vec![format!("{condition} is unknown")];
         lines.push(format!("open goal: {}", shortened(&self.goal)));
         for (k, premise) in self.open_case.iter().enumerate() {
@@ -77,7 +77,7 @@ impl Hint {
     }
 
     /// The field `hint` of a condition in `--json`.
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         let lemma = |lemma: &Lemma| json!({ "formula": lemma.formula, "valid": lemma.is_proved });
         json!({
             "goal": self.goal,

@@ -12,7 +12,7 @@ use std::fmt::Write;
 
 /// The page as far as it is written.
 #[derive(Default)]
-pub struct ProofPage {
+pub(crate) struct ProofPage {
     sections: String,
 }
 
@@ -24,7 +24,7 @@ const STYLE: &str = "code,.f{font-family:monospace;white-space:pre-wrap}summary{
 
 impl ProofPage {
     /// Adds an algorithm. `explanations` go with the proofs.
-    pub fn algorithm(
+    pub(crate) fn algorithm(
         &mut self,
         name: &str,
         problem: &Problem,
@@ -52,7 +52,7 @@ impl ProofPage {
     }
 
     /// Adds the verdicts on the requirements of the last algorithm.
-    pub fn requirements(&mut self, judgement: &Judgement<'_>) {
+    pub(crate) fn requirements(&mut self, judgement: &Judgement<'_>) {
         self.add(format_args!("<h3>Requirements</h3>\n<ul>\n"));
         for assumption in judgement.assumptions.lines() {
             self.add(format_args!("<li>{}</li>\n", escaped(&assumption)));
@@ -80,14 +80,14 @@ impl ProofPage {
     }
 
     /// Adds a part of the printed report, unless it is empty.
-    pub fn preformatted(&mut self, text: &str) {
+    pub(crate) fn preformatted(&mut self, text: &str) {
         if !text.is_empty() {
             self.add(format_args!("<pre>{}</pre>\n", escaped(text)));
         }
     }
 
     /// Adds an algorithm whose formulas have failed the cross-check.
-    pub fn defect(&mut self, name: &str, objection: &super::cross_check::Objection) {
+    pub(crate) fn defect(&mut self, name: &str, objection: &super::cross_check::Objection) {
         let (name, text) = (escaped(name), escaped(&objection.text()));
         self.add(format_args!("<h2>{name}</h2>\n<pre>{text}</pre>\n"));
     }
@@ -158,7 +158,7 @@ impl ProofPage {
     }
 
     /// The whole page.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         document("Proofs", STYLE, &self.sections)
     }
 }

@@ -23,7 +23,7 @@ use std::time::Duration;
 const CONDITION: Duration = Duration::from_secs(3);
 
 /// What an induction over the rounds shows of one unproved property.
-pub struct Induction {
+pub(crate) struct Induction {
     property: String,
     /// The unproved properties of one state, which the first state of the step satisfies.
     assumed: Vec<String>,
@@ -43,7 +43,7 @@ enum Finding {
 
 /// Examines the properties that have a counterexample, unless a run shows a mistake. The result
 /// supersedes their counterexamples in `judgement`.
-pub fn examine(
+pub(crate) fn examine(
     entry: &Entry,
     judgement: &mut Judgement<'_>,
     settings: &Settings,
@@ -156,10 +156,7 @@ impl Strengthened {
 
     /// Tries the conditions until one is refuted.
     fn prove(&self, problem: &Problem) -> Result<Vec<Proof>, Failure> {
-        let mut shortcuts = Shortcuts::default();
-        shortcuts.stop_at_refutation = true;
-        shortcuts.early_quantifiers = true;
-
+        let shortcuts = Shortcuts { stop_at_refutation: true, early_quantifiers: true };
         let mut proofs = vec![];
         let problems = std::slice::from_ref(problem);
         let mut ended = |_, found| proofs = found;
@@ -170,11 +167,11 @@ impl Strengthened {
 }
 
 impl Induction {
-    pub fn is_inductive(&self) -> bool {
+    pub(crate) fn is_inductive(&self) -> bool {
         matches!(self.finding, Finding::Inductive)
     }
 
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let names = Vec::from_iter(self.assumed.iter().map(|name| format!("`{name}`")));
         let premises = match names.is_empty() {
             true => "all invariants".into(),
@@ -213,7 +210,7 @@ impl Induction {
     }
 
     /// An element of the field `induction` in `--json`.
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         let (result, round, counterexample) = match &self.finding {
             Finding::Step { round, counterexample } => ("step", Some(round), Some(counterexample)),
             Finding::InitialState(state) => ("initial state", None, Some(state)),

@@ -33,7 +33,7 @@ const CHECKS: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(15)];
 const LAST_STEP: Duration = Duration::from_secs(60);
 
 /// The outcome of the inference for one algorithm.
-pub struct Inferred {
+pub(crate) struct Inferred {
     found: Found,
     /// The algorithm with the inferred functions, if there are some.
     extended: Option<Entry>,
@@ -55,7 +55,7 @@ enum Storage {
 
 /// Infers invariants if the arguments ask for it, or if the algorithm has none. The search takes at
 /// most half of the `remaining` time, and leaves the rest to the proof.
-pub fn of(
+pub(crate) fn of(
     registry: &Registry,
     entry: &Entry,
     args: &args::Prove,
@@ -160,24 +160,24 @@ fn store(
 
 impl Inferred {
     /// What is to be proved in place of `original`.
-    pub fn entry<'a>(&'a self, original: &'a Entry) -> &'a Entry {
+    pub(crate) fn entry<'a>(&'a self, original: &'a Entry) -> &'a Entry {
         self.extended.as_ref().unwrap_or(original)
     }
-    pub fn ways(&self) -> Ways {
+    pub(crate) fn ways(&self) -> Ways {
         self.found.ways.clone()
     }
-    pub fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.found.end == End::Complete
     }
-    pub fn has_functions(&self) -> bool {
+    pub(crate) fn has_functions(&self) -> bool {
         self.extended.is_some()
     }
     /// The algorithm in the file, if the inferred functions were added to it.
-    pub fn rewritten(&self) -> Option<&Algorithm> {
+    pub(crate) fn rewritten(&self) -> Option<&Algorithm> {
         if let Storage::Written(_, algorithm) = &self.storage { algorithm.as_deref() } else { None }
     }
     /// The source of the inferred functions, unless they are in a file.
-    pub fn unwritten(&self) -> String {
+    pub(crate) fn unwritten(&self) -> String {
         if let Storage::Written(..) = self.storage {
             String::new()
         } else {
@@ -185,14 +185,14 @@ impl Inferred {
         }
     }
     /// The runs that the checker has found, each with its command.
-    pub fn runs(&self) -> &[(heardof_check::Violation, String)] {
+    pub(crate) fn runs(&self) -> &[(heardof_check::Violation, String)] {
         self.violations.as_ref().map_or(&[], Violations::found)
     }
-    pub fn violations(&self) -> Option<&Violations> {
+    pub(crate) fn violations(&self) -> Option<&Violations> {
         self.violations.as_ref()
     }
     /// The best verdict that the checker and the runs of the search leave possible.
-    pub fn verdict(&self) -> Verdict {
+    pub(crate) fn verdict(&self) -> Verdict {
         Verdict::of(self.violations.is_none() && !matches!(self.found.end, End::Violated(_)))
     }
 
@@ -217,12 +217,12 @@ impl Inferred {
         parts.join(" and ")
     }
     /// What the last line of the proof ends with.
-    pub fn summary(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         if self.has_functions() { format!(", with {}", self.amount()) } else { String::new() }
     }
 
     /// The inferred functions below a heading, if there are some.
-    pub fn functions_text(&self) -> String {
+    pub(crate) fn functions_text(&self) -> String {
         if !self.has_functions() {
             return String::new();
         }
@@ -242,7 +242,7 @@ impl Inferred {
     }
 
     /// Where the inferred functions are, or how to get them.
-    pub fn next_step(&self) -> Option<String> {
+    pub(crate) fn next_step(&self) -> Option<String> {
         Some(match &self.storage {
             Storage::Unchanged(file) => format!("--write had nothing to add to {file}"),
             _ if !self.has_functions() => return None,
@@ -256,12 +256,12 @@ impl Inferred {
     }
 
     /// Whether an inferred function restricts the late messages of some round.
-    pub fn reads_sent_fields(&self) -> bool {
+    pub(crate) fn reads_sent_fields(&self) -> bool {
         !sent_fields(&self.found.algorithm, &joined(&self.found.functions)).is_empty()
     }
 
     /// Says why the search has ended without a proof, and what may help.
-    pub fn end_text(&self, verdict: Verdict) -> String {
+    pub(crate) fn end_text(&self, verdict: Verdict) -> String {
         if verdict == Verdict::Holds || self.violations.is_some() {
             return String::new();
         }
@@ -296,7 +296,7 @@ impl Inferred {
     }
 
     /// The same, and the invariants that the prover has failed on.
-    pub fn failure_text(&self, verdict: Verdict) -> String {
+    pub(crate) fn failure_text(&self, verdict: Verdict) -> String {
         let mut text = self.end_text(verdict);
         if verdict != Verdict::Holds
             && self.violations.is_none()
@@ -312,7 +312,7 @@ impl Inferred {
     }
 
     /// Adds its fields to the object of the algorithm in `--json`.
-    pub fn add_json(&self, result: &mut Value, entry: &Entry, judgement: &Judgement<'_>) {
+    pub(crate) fn add_json(&self, result: &mut Value, entry: &Entry, judgement: &Judgement<'_>) {
         let Found { functions, conjectured, left, end, .. } = &self.found;
         let function = |function: &heardof_infer::Function| json!({ "name": function.name, "source": function.source });
         let property = |(requirement, status): &(&Requirement, Status)| {

@@ -27,7 +27,7 @@ const DELAY: Duration = Duration::from_secs(2);
 const MAX_NAMED: usize = 6;
 
 /// The results of one command, which any thread may add to.
-pub struct Interim {
+pub(crate) struct Interim {
     known: Mutex<Known>,
     start: Instant,
     limit: Option<Duration>,
@@ -58,18 +58,18 @@ enum Answer {
 }
 
 impl Interim {
-    pub fn new(args: &args::Prove) -> Interim {
+    pub(crate) fn new(args: &args::Prove) -> Interim {
         let known = Known { open: vec![], reports: vec![], verdict: Verdict::Holds };
         Interim { known: known.into(), start: now(), limit: args.time_limit, style: args.style() }
     }
 
     /// `None` without a time limit.
-    pub fn remaining(&self) -> Option<Duration> {
+    pub(crate) fn remaining(&self) -> Option<Duration> {
         self.limit.map(|limit| limit.saturating_sub(self.start.elapsed()))
     }
 
     /// Runs the command. At the time limit, the process prints what is known and exits.
-    pub fn within_limit<T>(&self, command: impl FnOnce() -> T) -> T {
+    pub(crate) fn within_limit<T>(&self, command: impl FnOnce() -> T) -> T {
         match self.remaining() {
             Some(time) => unless_after(time, &|| self.exit(), command),
             None => command(),
@@ -77,7 +77,7 @@ impl Interim {
     }
 
     /// Runs the diagnosis of an algorithm. If that takes long, the answers are printed meanwhile.
-    pub fn during_diagnosis<T>(&self, algorithm: &str, diagnosis: impl FnOnce() -> T) -> T {
+    pub(crate) fn during_diagnosis<T>(&self, algorithm: &str, diagnosis: impl FnOnce() -> T) -> T {
         let is_shown = matches!(self.style, Style::Lines | Style::Brief);
         let text = self
             .lock()
@@ -93,13 +93,13 @@ impl Interim {
     }
 
     /// Names an algorithm that is to be proved.
-    pub fn expect(&self, algorithm: &str) {
+    pub(crate) fn expect(&self, algorithm: &str) {
         let tally = Tally { algorithm: algorithm.into(), requirements: None, conditions: vec![] };
         self.lock().open.push(tally);
     }
 
     /// `is_reused` tells for each condition whether an earlier run has found it valid.
-    pub fn begin(
+    pub(crate) fn begin(
         &self,
         algorithm: &str,
         (problem, requirements): (&Problem, &Requirements),
@@ -114,7 +114,7 @@ impl Interim {
         }
     }
 
-    pub fn add(&self, algorithm: &str, proof: &Proof) {
+    pub(crate) fn add(&self, algorithm: &str, proof: &Proof) {
         let mut known = self.lock();
         let conditions = known.tally(algorithm).into_iter().flat_map(|it| &mut it.conditions);
         for (_, answer) in conditions.filter(|(name, _)| *name == proof.name) {
@@ -128,7 +128,7 @@ impl Interim {
     }
 
     /// The algorithm has its report, with this object for `--json`.
-    pub fn finish(&self, algorithm: &str, verdict: Verdict, report: Option<&Value>) {
+    pub(crate) fn finish(&self, algorithm: &str, verdict: Verdict, report: Option<&Value>) {
         let mut known = self.lock();
         if let Some(k) = known.open.iter().position(|tally| tally.algorithm == algorithm) {
             known.open.remove(k);

@@ -29,7 +29,7 @@ const TIMEOUT_AFTER_FAILURE: Duration = Duration::from_millis(500);
 
 /// What the prover found for one algorithm.
 #[derive(Clone, Copy)]
-pub struct Attempted<'a> {
+pub(crate) struct Attempted<'a> {
     pub entry: &'a Entry,
     /// Its conditions, or those that `--only` selects.
     pub problem: &'a Problem,
@@ -47,7 +47,7 @@ pub struct Attempted<'a> {
 }
 
 /// The verdicts on one algorithm.
-pub struct Judgement<'a> {
+pub(crate) struct Judgement<'a> {
     /// In the order of the conditions.
     pub conditions: Vec<Judged<'a>>,
     /// Every marked function, in the order of the specification.
@@ -67,7 +67,7 @@ pub struct Judgement<'a> {
 }
 
 /// Judges each condition, then each requirement, then the algorithm.
-pub fn judge<'a>(
+pub(crate) fn judge<'a>(
     attempted: Attempted<'a>,
     args: &args::Prove,
     settings: &Settings,
@@ -206,7 +206,7 @@ fn consistency(
 }
 
 /// What is known of the hypotheses of each condition, as a stage of the command.
-pub fn test_vacuity(
+pub(crate) fn test_vacuity(
     entry: &Entry,
     problem: &Problem,
     settings: &Settings,
@@ -219,7 +219,7 @@ pub fn test_vacuity(
 
 /// Turns "proved" into "unknown" if valid conditions are no evidence: no step was cross-checked, or
 /// a witness is missing. Witnesses are searched for only if something is proved.
-pub fn withhold_unfounded(
+pub(crate) fn withhold_unfounded(
     requirements: &mut [(&Requirement, Status)],
     entry: &Entry,
     cross_check: &Report,
@@ -252,7 +252,7 @@ fn opinions(
 }
 
 /// The verdict on one condition.
-pub struct Judged<'a> {
+pub(crate) struct Judged<'a> {
     pub proof: &'a Proof,
     pub verdict: Verdict,
     pub word: &'static str,
@@ -330,24 +330,24 @@ impl<'a> Judged<'a> {
         }
     }
     /// Whether it was proved, and from hypotheses that are not known to contradict each other.
-    pub fn is_proved(&self) -> bool {
+    pub(crate) fn is_proved(&self) -> bool {
         matches!(self.proof.verdict, prove::Verdict::Proved(_))
             && !self.is_vacuous()
             && self.word != UNCONFIRMED
     }
     /// Whether it has a counterexample, but no run is known that violates its claim.
-    pub fn lacks_run(&self) -> bool {
+    pub(crate) fn lacks_run(&self) -> bool {
         self.refuted.as_ref().is_some_and(|refuted| !refuted.has_run())
     }
     /// The verdict for people. [`Judged::word`] is that for programs.
-    pub fn shown_word(&self) -> &'static str {
+    pub(crate) fn shown_word(&self) -> &'static str {
         if self.lacks_run() { NOT_PROVED } else { self.word }
     }
-    pub fn is_vacuous(&self) -> bool {
+    pub(crate) fn is_vacuous(&self) -> bool {
         self.word == VACUOUS
     }
 }
 
-pub const NOT_PROVED: &str = "NOT PROVED";
+pub(crate) const NOT_PROVED: &str = "NOT PROVED";
 const VACUOUS: &str = "VACUOUS";
 const UNCONFIRMED: &str = "UNCONFIRMED";

@@ -17,11 +17,11 @@ use heardof_prove::requirement::{Requirement, Status};
 use serde_json::{Value, json};
 
 /// Why valid conditions are no proof of an algorithm whose specification claims nothing.
-pub const NO_CLAIM: &str = "the specification has no property, invariant or termination; name a \
+pub(crate) const NO_CLAIM: &str = "the specification has no property, invariant or termination; name a \
                             problem, as in `#[spec(Consensus)]`, or add a `#[property]`";
 
 /// Prints a table of the conditions, then what is assumed or not covered, then the counterexamples.
-pub fn print_conditions<'a>(
+pub(crate) fn print_conditions<'a>(
     problem: &Problem,
     conditions: impl Iterator<Item = &'a Judged<'a>> + Clone,
 ) {
@@ -51,7 +51,7 @@ pub fn print_conditions<'a>(
 }
 
 /// The advice for conditions about an overflow that have no counterexample with that advice.
-pub fn print_growth_advice(entry: &Entry, conditions: &[Judged<'_>]) {
+pub(crate) fn print_growth_advice(entry: &Entry, conditions: &[Judged<'_>]) {
     let unknown = conditions.iter().filter(|j| j.verdict != Verdict::Holds && j.refuted.is_none());
     for judged in unknown.filter(|judged| is_about_growth(entry, &judged.proof.name)) {
         println!("\nhelp: {}: {GROWTH_ADVICE}", judged.proof.name);
@@ -59,7 +59,7 @@ pub fn print_growth_advice(entry: &Entry, conditions: &[Judged<'_>]) {
 }
 
 /// One line for each predicate that is assumed, and for each function that is not covered.
-pub fn assumptions(problem: &Problem) -> String {
+pub(crate) fn assumptions(problem: &Problem) -> String {
     let assumed = problem
         .assumed
         .iter()
@@ -69,7 +69,7 @@ pub fn assumptions(problem: &Problem) -> String {
 
 /// One line for each status, with its requirements: `proved: agreement, integrity`. It omits the
 /// reasons of failures.
-pub fn requirements_by_status(judgement: &Judgement<'_>) -> String {
+pub(crate) fn requirements_by_status(judgement: &Judgement<'_>) -> String {
     let mut groups: Vec<(String, Vec<&str>)> = vec![];
     for (requirement, status) in &judgement.requirements {
         let status = match verdict_text(judgement, requirement, status) {
@@ -85,7 +85,7 @@ pub fn requirements_by_status(judgement: &Judgement<'_>) -> String {
 }
 
 /// Prints a table of the requirements, after an empty line.
-pub fn print_requirements(judgement: &Judgement<'_>) {
+pub(crate) fn print_requirements(judgement: &Judgement<'_>) {
     if judgement.requirements.is_empty() {
         return;
     }
@@ -116,7 +116,7 @@ pub fn print_requirements(judgement: &Judgement<'_>) {
 }
 
 /// The verdict on a requirement. It is `REFUTED` only if a run violates it.
-pub fn verdict_text(
+pub(crate) fn verdict_text(
     judgement: &Judgement<'_>,
     requirement: &Requirement,
     status: &Status,
@@ -138,14 +138,14 @@ pub fn verdict_text(
 }
 
 /// `proved`, or `REFUTED: inductive/Exchange/locked`.
-pub fn status_text(status: &Status) -> String {
+pub(crate) fn status_text(status: &Status) -> String {
     status.reason().map_or(status.word().into(), |reason| {
         format!("{}: {reason}", status.word().to_uppercase())
     })
 }
 
 /// The last line, without the time.
-pub fn totals(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> String {
+pub(crate) fn totals(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> String {
     let judged = &judgement.conditions;
     let vacuous = judged.iter().filter(|j| j.is_vacuous()).count();
     let count = |wanted: Verdict| judged.iter().filter(|j| j.verdict == wanted).count();
@@ -178,7 +178,7 @@ pub fn totals(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> St
 }
 
 /// The lines above the [`totals`]: components, reused proofs, witnesses and the cross-check.
-pub fn evidence(judgement: &Judgement<'_>) -> String {
+pub(crate) fn evidence(judgement: &Judgement<'_>) -> String {
     let judged = &judgement.conditions;
     let no_claim =
         if judgement.has_claim { String::new() } else { format!("NOTHING TO PROVE: {NO_CLAIM}\n") };
@@ -207,7 +207,12 @@ pub fn evidence(judgement: &Judgement<'_>) -> String {
 }
 
 /// The object of one algorithm in `--json`.
-pub fn result(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>, seconds: f64) -> Value {
+pub(crate) fn result(
+    entry: &Entry,
+    problem: &Problem,
+    judgement: &Judgement<'_>,
+    seconds: f64,
+) -> Value {
     json!({
         "algorithm": entry.name, "fixed_parameters": fixed_json(entry), "verdict": judgement.verdict.word(), "seconds": seconds,
         "conditions": judgement.conditions.iter().map(condition).collect::<Vec<_>>(),
@@ -230,7 +235,7 @@ fn uncovered(problem: &Problem) -> Vec<String> {
 
 /// The same object for an algorithm whose formulas have failed the cross-check. No condition was
 /// attempted.
-pub fn defect(name: &str, problem: &Problem, objection: &Objection) -> Value {
+pub(crate) fn defect(name: &str, problem: &Problem, objection: &Objection) -> Value {
     json!({
         "algorithm": name, "verdict": Verdict::Undecided.word(), "seconds": 0.0, "conditions": [],
         "assumed": problem.assumed, "uncovered": uncovered(problem), "requirements": [], "nothing_to_prove": false,
@@ -239,7 +244,7 @@ pub fn defect(name: &str, problem: &Problem, objection: &Objection) -> Value {
 }
 
 /// The field `requirements` of `--json`.
-pub fn requirements(judged: &[(&Requirement, Status)]) -> Value {
+pub(crate) fn requirements(judged: &[(&Requirement, Status)]) -> Value {
     let one = |(requirement, status): &(&Requirement, Status)| {
         json!({
             "name": requirement.name, "mark": requirement.mark(), "verdict": status.word(), "reason": status.reason(),

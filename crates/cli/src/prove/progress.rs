@@ -21,7 +21,7 @@ const MAX_NAMED: usize = 3;
 const INTERVAL: Duration = Duration::from_millis(100);
 
 /// The searches for several algorithms, which are reported in their order.
-pub struct Progress<'a> {
+pub(crate) struct Progress<'a> {
     searches: Vec<Mutex<Search<'a>>>,
     /// Locked by whoever prints. The provers never wait for it.
     screen: Mutex<Screen>,
@@ -44,7 +44,11 @@ struct Screen {
 }
 
 impl<'a> Progress<'a> {
-    pub fn new(names: &[&'a str], problems: &'a [Problem], args: &args::Prove) -> Progress<'a> {
+    pub(crate) fn new(
+        names: &[&'a str],
+        problems: &'a [Problem],
+        args: &args::Prove,
+    ) -> Progress<'a> {
         let search = |(algorithm, problem): (&&'a str, &'a Problem)| {
             let open = Vec::from_iter(problem.conditions.iter().map(|c| c.name.as_str()));
             Mutex::new(Search { algorithm, total: open.len(), open, unprinted: vec![] })
@@ -58,7 +62,7 @@ impl<'a> Progress<'a> {
     }
 
     /// Prints results while `work` runs.
-    pub fn during<T>(&self, work: impl FnOnce() -> T) -> T {
+    pub(crate) fn during<T>(&self, work: impl FnOnce() -> T) -> T {
         let result = std::thread::scope(|scope| {
             let (_running, stopped) = mpsc::channel::<()>();
             scope.spawn(move || {
@@ -73,7 +77,7 @@ impl<'a> Progress<'a> {
     }
 
     /// Notes a result of the search with this index.
-    pub fn add(&self, search: usize, proof: &Proof) {
+    pub(crate) fn add(&self, search: usize, proof: &Proof) {
         let mut search = lock(&self.searches[search]);
         search.open.retain(|name| *name != proof.name);
 
@@ -89,7 +93,7 @@ impl<'a> Progress<'a> {
     }
 
     /// Lets `report` print the report of the next search. It gets the time of the last report.
-    pub fn report<T>(&self, report: impl FnOnce(Instant) -> T) -> T {
+    pub(crate) fn report<T>(&self, report: impl FnOnce(Instant) -> T) -> T {
         let mut screen = lock(&self.screen);
         self.print(&mut screen);
 

@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, path};
 
 /// The algorithms of a command that have a file of records, or are to get one.
-pub struct Recorder<'a> {
+pub(crate) struct Recorder<'a> {
     targets: Vec<Target<'a>>,
     registry: &'a Registry,
     args: &'a args::Prove,
@@ -32,7 +32,7 @@ struct Target<'a> {
 
 impl<'a> Recorder<'a> {
     /// Fails before the proof if a record that was asked for has no place.
-    pub fn new(
+    pub(crate) fn new(
         registry: &'a Registry,
         named: &[&'a Entry],
         args: &'a args::Prove,
@@ -54,7 +54,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// Records the judgement of `judged`. `rewritten` is its source after `--write`.
-    pub fn judged(
+    pub(crate) fn judged(
         &self,
         judged: &Entry,
         rewritten: Option<&Algorithm>,
@@ -85,7 +85,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// Removes the claims of the record that vouches for the source of `judged`, if there is one.
-    pub fn withdraw(&self, judged: &Entry) -> Result<(), Failure> {
+    pub(crate) fn withdraw(&self, judged: &Entry) -> Result<(), Failure> {
         for target in self.targets_of(judged) {
             let source = &self.source(target.entry, None)?;
             let withdrawn = target.update(|records| {

@@ -17,7 +17,7 @@ use std::time::Duration;
 use store::Store;
 
 /// The proofs of one problem that earlier runs have found, and the store for new ones.
-pub struct Reuse<'a> {
+pub(crate) struct Reuse<'a> {
     pub problem: &'a Problem,
     cache: Option<Cache>,
     /// In the order of the conditions.
@@ -26,7 +26,7 @@ pub struct Reuse<'a> {
 
 impl<'a> Reuse<'a> {
     /// Looks up every condition. Without a usable cache nothing is reused.
-    pub fn new(
+    pub(crate) fn new(
         entry: &Entry,
         problem: &'a Problem,
         args: &args::Prove,
@@ -45,12 +45,12 @@ impl<'a> Reuse<'a> {
     }
 
     /// Whether each condition has a proof from an earlier run.
-    pub fn reused(&self) -> &[bool] {
+    pub(crate) fn reused(&self) -> &[bool] {
         &self.is_reused
     }
 
     /// The problem with only the conditions that need a search.
-    pub fn remaining(&self) -> Problem {
+    pub(crate) fn remaining(&self) -> Problem {
         let mut problem = self.problem.clone();
         let mut is_reused = self.is_reused.iter();
         problem.conditions.retain(|_| is_reused.next() == Some(&false));
@@ -58,7 +58,7 @@ impl<'a> Reuse<'a> {
     }
 
     /// Stores a result at once if it is a proof, so that an interrupted run keeps its work.
-    pub fn record(&self, proof: &Proof) {
+    pub(crate) fn record(&self, proof: &Proof) {
         let Some(cache) = &self.cache else { return };
         let mut named = self.problem.conditions.iter().filter(|c| c.name == proof.name);
         if let (Some(condition), None) = (named.next(), named.next()) {
@@ -67,7 +67,7 @@ impl<'a> Reuse<'a> {
     }
 
     /// The results of all conditions, given those of [`Reuse::remaining`].
-    pub fn complete(&self, searched: Vec<Proof>) -> Vec<Proof> {
+    pub(crate) fn complete(&self, searched: Vec<Proof>) -> Vec<Proof> {
         let mut searched = searched.into_iter();
         let result = |(condition, is_reused): (&Condition, &bool)| match is_reused {
             // Like the solver's own proofs, a reused one has no steps.

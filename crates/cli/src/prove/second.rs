@@ -15,11 +15,11 @@ use heardof_prove::prove::{self, Method, Proof, Settings, Verdict};
 use heardof_prove::solver::Choice;
 
 /// What it is called where it is asked.
-pub const NAME: &str = "cvc5";
+pub(crate) const NAME: &str = "cvc5";
 
 /// What the second solver says of one condition.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Opinion {
+pub(crate) enum Opinion {
     /// It confirms the proof.
     Confirmed,
     /// It does not, and why.
@@ -29,7 +29,7 @@ pub enum Opinion {
 }
 
 /// Its opinions of the proofs, in their order. `done` hears how many conditions it has seen.
-pub fn opinions(
+pub(crate) fn opinions(
     problem: &Problem,
     proofs: &[Proof],
     settings: &Settings,

@@ -20,7 +20,7 @@ use heardof_prove::condition::Problem;
 const OBSTACLE_LINES: usize = 36;
 
 /// The report between its heading and its last line.
-pub fn text(
+pub(crate) fn text(
     entry: &Entry,
     problem: &Problem,
     judgement: &Judgement<'_>,
@@ -51,7 +51,7 @@ pub fn text(
 }
 
 /// The last line. Scripts read its first words, so `additions` that do not fit come before it.
-pub fn ending(totals: &str, additions: &str, seconds: f64) -> String {
+pub(crate) fn ending(totals: &str, additions: &str, seconds: f64) -> String {
     let line = format!("{totals}{additions} ({seconds:.2} s)");
     match additions.strip_prefix("; ").filter(|_| fitted(&line).lines().count() > 1) {
         Some(note) => fitted(&format!("note: {note}")) + &ending(totals, "", seconds),
@@ -60,7 +60,12 @@ pub fn ending(totals: &str, additions: &str, seconds: f64) -> String {
 }
 
 /// The whole report if a run has refuted the algorithm before any condition was tried.
-pub fn refutation(entry: &Entry, problem: &Problem, runs: &Violations, seconds: f64) -> String {
+pub(crate) fn refutation(
+    entry: &Entry,
+    problem: &Problem,
+    runs: &Violations,
+    seconds: f64,
+) -> String {
     let names = Vec::from_iter(runs.found().iter().map(|(run, _)| run.property.as_str()));
     fitted(&format!(
         "{}\n{}\nREFUTED: {}\nnext: repair the algorithm or its specification; --details also \

@@ -15,7 +15,7 @@ const HEADER: &str = "// invariants 1";
 const NOTE: &str = "// Written by `heardof prove --write`. Delete this file to infer them again.";
 
 /// The file of an algorithm, which need not exist.
-pub struct Stored {
+pub(crate) struct Stored {
     path: PathBuf,
     /// Its functions.
     source: String,
@@ -23,7 +23,7 @@ pub struct Stored {
 
 impl Stored {
     /// `None` unless the algorithm was read from a file.
-    pub fn of(entry: &Entry) -> Result<Option<Stored>, Failure> {
+    pub(crate) fn of(entry: &Entry) -> Result<Option<Stored>, Failure> {
         let Some(file) = write::file(entry).ok().filter(|_| !entry.is_component()) else {
             return Ok(None);
         };
@@ -48,19 +48,19 @@ impl Stored {
         Ok(Some(Stored { path, source }))
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
-    pub fn source(&self) -> &str {
+    pub(crate) fn source(&self) -> &str {
         &self.source
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.source.trim().is_empty()
     }
 
-    pub fn append(&self, functions: &str) -> Result<(), Failure> {
+    pub(crate) fn append(&self, functions: &str) -> Result<(), Failure> {
         let text = format!("{HEADER}\n{NOTE}\n{}{functions}", self.source);
         let written = match self.path.exists() {
             true => write::replace(&self.path, &text),
@@ -72,7 +72,7 @@ impl Stored {
 }
 
 /// The entry with its stored functions, if it has some.
-pub fn extended(entry: &Entry) -> Result<Option<Entry>, Failure> {
+pub(crate) fn extended(entry: &Entry) -> Result<Option<Entry>, Failure> {
     let Some(stored) = Stored::of(entry)?.filter(|stored| !stored.is_empty()) else {
         return Ok(None);
     };
@@ -82,7 +82,7 @@ pub fn extended(entry: &Entry) -> Result<Option<Entry>, Failure> {
 }
 
 /// What a failed proof says about them.
-pub fn advice(entry: &Entry) -> Option<String> {
+pub(crate) fn advice(entry: &Entry) -> Option<String> {
     let stored = Stored::of(entry).ok()?.filter(|stored| !stored.is_empty())?;
     Some(format!(
         "note: the proof includes the invariants in {}; delete that file to infer them again\n",

@@ -13,7 +13,7 @@ use std::time::Duration;
 /// The search has a fixed budget. The clock only guards against functions that take very long.
 const MIN_TIMEOUT: Duration = Duration::from_secs(60);
 
-pub fn of_entry(entry: &Entry, timeout: Duration) -> Witnesses {
+pub(crate) fn of_entry(entry: &Entry, timeout: Duration) -> Witnesses {
     let timeout = timeout.max(MIN_TIMEOUT);
     let _stage = stage(&entry.name, "searching for runs within the assumptions", timeout);
 
@@ -31,7 +31,7 @@ pub fn of_entry(entry: &Entry, timeout: Duration) -> Witnesses {
 }
 
 /// The sizes and lengths for which runs were shown to exist.
-pub fn line(found: &Witnesses) -> Option<String> {
+pub(crate) fn line(found: &Witnesses) -> Option<String> {
     let list = |sizes: &[usize]| Vec::from_iter(sizes.iter().map(usize::to_string)).join(", ");
     let groups = found.runs.chunk_by(|a, b| a.extent == b.extent).map(|runs| {
         let sizes = Vec::from_iter(runs.iter().map(|run| run.n));
@@ -57,7 +57,7 @@ pub fn line(found: &Witnesses) -> Option<String> {
 }
 
 /// What the last line of a success adds if the witnesses are only finite, or lack a kind of run.
-pub fn reservation<'a>(all: impl Iterator<Item = &'a Witnesses>) -> String {
+pub(crate) fn reservation<'a>(all: impl Iterator<Item = &'a Witnesses>) -> String {
     let all = Vec::from_iter(all);
     let mut text = String::new();
     if let Some(rounds) = all.iter().filter_map(|found| found.bound()).min() {
@@ -76,7 +76,7 @@ pub fn reservation<'a>(all: impl Iterator<Item = &'a Witnesses>) -> String {
 }
 
 /// The field `witnesses` of `--json`.
-pub fn json(found: &Witnesses) -> Value {
+pub(crate) fn json(found: &Witnesses) -> Value {
     let one = |run: &Witness| {
         let (extent, rounds) = match run.extent {
             Extent::Endless => ("endless", None),

@@ -2,7 +2,7 @@
 
 use heardof_prove::prove::{self, Failure, Method, Proof, Unknown};
 
-pub fn word(proof: &Proof) -> &'static str {
+pub(crate) fn word(proof: &Proof) -> &'static str {
     match proof.verdict {
         prove::Verdict::Proved(_) => "proved",
         prove::Verdict::Refuted(_) => "REFUTED",
@@ -10,7 +10,7 @@ pub fn word(proof: &Proof) -> &'static str {
     }
 }
 
-pub fn means(proof: &Proof) -> String {
+pub(crate) fn means(proof: &Proof) -> String {
     match &proof.verdict {
         prove::Verdict::Proved(Method::Quantified) => "the solver's quantifiers".into(),
         prove::Verdict::Proved(Method::Rounds(proofs)) => {

@@ -14,7 +14,7 @@ use std::path::Path;
 use std::{fs, io};
 
 /// The file with the specification of an entry.
-pub fn file(entry: &Entry) -> Result<&str, Failure> {
+pub(crate) fn file(entry: &Entry) -> Result<&str, Failure> {
     let place = entry.file.as_ref().filter(|place| !source::is_standard_input(&place.word));
     let help = "name its file instead, or use --infer and paste the functions";
     place.map(|place| place.file.as_str()).ok_or_else(|| {
@@ -23,7 +23,11 @@ pub fn file(entry: &Entry) -> Result<&str, Failure> {
 }
 
 /// Adds `functions` to the file of an entry, and returns the algorithm that the file then has.
-pub fn add(registry: &Registry, entry: &Entry, functions: &str) -> Result<Algorithm, Failure> {
+pub(crate) fn add(
+    registry: &Registry,
+    entry: &Entry,
+    functions: &str,
+) -> Result<Algorithm, Failure> {
     let path = Path::new(file(entry)?);
     let failed = |why: String| {
         Failure::usage(format!(
@@ -60,7 +64,7 @@ pub fn add(registry: &Registry, entry: &Entry, functions: &str) -> Result<Algori
 }
 
 /// A link stays a link, and the permissions stay.
-pub fn replace(path: &Path, text: &str) -> io::Result<()> {
+pub(crate) fn replace(path: &Path, text: &str) -> io::Result<()> {
     let target = fs::canonicalize(path)?;
     let (temporary, permissions) = (
         target.with_extension(format!("{}.tmp", std::process::id())),

@@ -331,7 +331,7 @@ impl fmt::Debug for Entry {
 
 /// Where an algorithm was read.
 #[derive(Clone, Debug)]
-pub struct Place {
+pub(crate) struct Place {
     /// The word of the command line that asked for it.
     pub word: String,
     /// What means this algorithm and no other: the file, with `:name` if there are several in it.

@@ -17,14 +17,14 @@ const LOCK: &str = "lock";
 const STAMP: &str = "stamp";
 
 /// A directory of slots.
-pub struct Shelf {
+pub(crate) struct Shelf {
     pub name: &'static str,
     /// Beyond this number, a build removes the slots that were used longest ago.
     pub max_slots: usize,
 }
 
 /// The directory for one set of inputs. It is locked as long as this value exists.
-pub struct Slot {
+pub(crate) struct Slot {
     shelf: &'static Shelf,
     directory: PathBuf,
     inputs: Vec<u8>,
@@ -33,7 +33,7 @@ pub struct Slot {
 
 impl Shelf {
     /// Calls `waiting` once if another process holds the slot.
-    pub fn lock(
+    pub(crate) fn lock(
         &'static self,
         inputs: Vec<u8>,
         deadline: Deadline,
@@ -60,21 +60,21 @@ impl Shelf {
 
 impl Slot {
     /// The directory of the results.
-    pub fn output(&self) -> PathBuf {
+    pub(crate) fn output(&self) -> PathBuf {
         self.directory.join("out")
     }
 
     /// The directory of the build. It lasts until [`Slot::commit`].
-    pub fn scratch(&self) -> PathBuf {
+    pub(crate) fn scratch(&self) -> PathBuf {
         self.directory.join("build")
     }
 
-    pub fn is_built(&self) -> bool {
+    pub(crate) fn is_built(&self) -> bool {
         matches!((fs::read(self.directory.join(STAMP)), self.stamp()), (Ok(old), Ok(new)) if old == new)
     }
 
     /// Moves the results of a build to the output.
-    pub fn commit(&self, results: &[PathBuf]) -> Result<(), Error> {
+    pub(crate) fn commit(&self, results: &[PathBuf]) -> Result<(), Error> {
         let commit = || {
             fs::create_dir_all(self.output())?;
             for result in results {
@@ -122,7 +122,7 @@ impl Slot {
 }
 
 /// Writes a file and its directories. An unchanged file keeps its time, so Cargo can resume a build.
-pub fn write(path: &Path, content: &[u8]) -> Result<(), Error> {
+pub(crate) fn write(path: &Path, content: &[u8]) -> Result<(), Error> {
     if fs::read(path).is_ok_and(|old| old == content) {
         return Ok(());
     }

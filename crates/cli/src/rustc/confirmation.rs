@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 const MAX_LISTED: usize = 12;
 
 #[derive(Default)]
-pub struct Confirmation {
+pub(crate) struct Confirmation {
     pub(super) outcome: Outcome,
     pub(super) is_demanded: bool,
 }
@@ -41,7 +41,7 @@ pub(super) struct Agreement {
 
 impl Confirmation {
     /// The best verdict that remains possible.
-    pub fn verdict(&self) -> Verdict {
+    pub(crate) fn verdict(&self) -> Verdict {
         // No proof rests on native code, because it has no formula.
         let is_harmless =
             |(_, why): &(String, Obstacle)| *why == Obstacle::Native && !self.is_demanded;
@@ -58,7 +58,7 @@ impl Confirmation {
     }
 
     /// Turns "proved" into "unknown" if the reading is in doubt.
-    pub fn withhold(&self, requirements: &mut [(&Requirement, Status)]) {
+    pub(crate) fn withhold(&self, requirements: &mut [(&Requirement, Status)]) {
         for (_, status) in requirements {
             if *status == Status::Proved && self.verdict() != Verdict::Holds {
                 *status = Status::Unknown("the cross-check with rustc has not passed".into());
@@ -67,7 +67,7 @@ impl Confirmation {
     }
 
     /// The first line of a report.
-    pub fn heading(&self, entry: &Entry) -> String {
+    pub(crate) fn heading(&self, entry: &Entry) -> String {
         match self.outcome {
             Outcome::Agreed(_) | Outcome::Failed(Error::Comparison(_)) => {
                 entry.heading_as("read and compiled")
@@ -77,12 +77,12 @@ impl Confirmation {
     }
 
     /// What the last line of a report ends with.
-    pub fn summary(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         Confirmation::summary_of([self])
     }
 
     /// The same for several algorithms.
-    pub fn summary_of<'a>(all: impl IntoIterator<Item = &'a Confirmation>) -> String {
+    pub(crate) fn summary_of<'a>(all: impl IntoIterator<Item = &'a Confirmation>) -> String {
         let mut never_ran = None;
         let mut unconfirmed = None;
         for confirmation in all {
@@ -126,7 +126,7 @@ impl Confirmation {
     }
 
     /// The lines above the last, each with its line feed.
-    pub fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         match &self.outcome {
             Outcome::NoFile | Outcome::NotNeeded => String::new(),
             Outcome::Skipped => "rustc: skipped (--no-rustc)\n".into(),
@@ -140,7 +140,7 @@ impl Confirmation {
     }
 
     /// The field `rustc` of `--json`.
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         let error = match &self.outcome {
             Outcome::NoFile => return Value::Null,
             Outcome::Skipped => return json!({ "status": "skipped" }),

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
 #[derive(Debug)]
-pub enum Error {
+pub(crate) enum Error {
     /// A program of the toolchain, and why it does not run.
     NoToolchain(&'static str, String),
     NoCache,
@@ -27,12 +27,12 @@ pub enum Error {
 }
 
 impl Error {
-    pub fn at(path: &Path) -> impl Fn(io::Error) -> Error {
+    pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> Error {
         move |error| Error::Io(path.into(), error)
     }
 
     /// Whether no comparison can be made here. That says nothing against the reading.
-    pub fn is_unavailable(&self) -> bool {
+    pub(crate) fn is_unavailable(&self) -> bool {
         use Error::*;
         match self {
             NoToolchain(..) | NoCache | Io(..) | Library(_) | LibraryTimedOut | Layout(_)

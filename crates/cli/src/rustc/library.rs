@@ -64,7 +64,11 @@ macro_rules! cli {
 ";
 
 /// The directory with `libheardof.rlib` and its dependencies.
-pub fn get(toolchain: &Toolchain, deadline: Deadline, bar: &ProgressBar) -> Result<PathBuf, Error> {
+pub(crate) fn get(
+    toolchain: &Toolchain,
+    deadline: Deadline,
+    bar: &ProgressBar,
+) -> Result<PathBuf, Error> {
     let files = files()?;
     let note = |text: &str| bar.suspend(|| eprintln!("{text}"));
     let waiting = || note("waiting for another process that builds the model library");
@@ -105,7 +109,7 @@ pub fn get(toolchain: &Toolchain, deadline: Deadline, bar: &ProgressBar) -> Resu
 }
 
 /// The same directory, if that takes neither a build nor waiting.
-pub fn if_built(toolchain: &Toolchain) -> Option<PathBuf> {
+pub(crate) fn if_built(toolchain: &Toolchain) -> Option<PathBuf> {
     let inputs = inputs(toolchain, &files().ok()?);
     let slot = SHELF.lock(inputs, Deadline::after(Duration::ZERO), &|| ()).ok()?;
     slot.is_built().then(|| slot.output())

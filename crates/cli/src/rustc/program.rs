@@ -37,7 +37,7 @@ const FLAGS: [&str; 7] = [
 ];
 
 /// An executable. Its argument is the index of the algorithm to serve.
-pub struct Program {
+pub(crate) struct Program {
     pub path: PathBuf,
     /// The places of the items that were left out of the algorithm's files.
     pub left_out: Vec<String>,
@@ -46,7 +46,7 @@ pub struct Program {
     pub was_cached: bool,
 }
 
-pub fn get(
+pub(crate) fn get(
     toolchain: &Toolchain,
     library: &Path,
     snapshot: Snapshot,

@@ -12,21 +12,21 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::sync::mpsc::{self, TryRecvError};
 use std::{env, fs};
 
-pub struct Toolchain {
+pub(crate) struct Toolchain {
     pub rustc: PathBuf,
     pub cargo: PathBuf,
     /// The output of `rustc -vV`.
     pub version: String,
 }
 
-pub struct Output {
+pub(crate) struct Output {
     pub status: ExitStatus,
     pub stdout: String,
     pub stderr: String,
 }
 
 impl Toolchain {
-    pub fn find(deadline: Deadline) -> Result<Toolchain, Error> {
+    pub(crate) fn find(deadline: Deadline) -> Result<Toolchain, Error> {
         let ask = |rustc: &Path, question: &str| {
             let mut command = tool(rustc);
             command.envs(pinned_channel().map(|channel| ("RUSTUP_TOOLCHAIN", channel)));
@@ -61,12 +61,12 @@ impl Toolchain {
     }
 
     /// `1.95.0`
-    pub fn release(&self) -> &str {
+    pub(crate) fn release(&self) -> &str {
         self.field("release: ")
     }
 
     /// The target triple of this machine.
-    pub fn host(&self) -> &str {
+    pub(crate) fn host(&self) -> &str {
         self.field("host: ")
     }
 
@@ -97,7 +97,7 @@ fn channel(text: &str) -> Option<&str> {
 ///
 /// # Errors
 /// [`io::ErrorKind::TimedOut`] if it was killed at the deadline.
-pub fn run(
+pub(crate) fn run(
     command: &mut Command,
     deadline: Deadline,
     progress: &dyn Fn(&str),

@@ -12,7 +12,7 @@ use heardof_explorer::page::{Page, tell};
 use heardof_sim::{Judged, Swarm};
 
 /// The page as far as it is written, if one is wanted.
-pub struct Album<'a> {
+pub(crate) struct Album<'a> {
     wanted: &'a Pictures,
     page: Page,
     costs: Vec<Series>,
@@ -23,13 +23,13 @@ type Reproduce<'a> = &'a dyn Fn(u64) -> String;
 
 impl<'a> Album<'a> {
     /// An empty one.
-    pub fn new(wanted: &'a Pictures) -> Album<'a> {
+    pub(crate) fn new(wanted: &'a Pictures) -> Album<'a> {
         Album { wanted, page: Page::new(&format!("{} simulate", program())), costs: vec![] }
     }
 
     /// Adds a campaign: the first run that fails, as small as it was made, or else what a round
     /// costs.
-    pub fn add(
+    pub(crate) fn add(
         &mut self,
         subject: &Subject<'_>,
         campaign: &Campaign<'_>,
@@ -60,7 +60,7 @@ impl<'a> Album<'a> {
     }
 
     /// Adds one run; if it fails, as small as it can be made.
-    pub fn one(
+    pub(crate) fn one(
         &mut self,
         subject: &Subject<'_>,
         campaign: &Campaign<'_>,
@@ -84,7 +84,7 @@ impl<'a> Album<'a> {
     }
 
     /// Writes what is wanted.
-    pub fn write(mut self, quiet: bool) -> Result<(), Failure> {
+    pub(crate) fn write(mut self, quiet: bool) -> Result<(), Failure> {
         if !self.costs.is_empty() {
             self.page.plot(&growth(self.costs));
         }

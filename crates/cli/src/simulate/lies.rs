@@ -21,13 +21,17 @@ const LARGEST_DEFAULT: usize = 11;
 
 /// The default parameters for `n` processes: the first admissible ones that tolerate the most
 /// Byzantine processes.
-pub fn default_parameters(entry: &Entry, n: usize, given: &[(String, Datum)]) -> Option<Datum> {
+pub(crate) fn default_parameters(
+    entry: &Entry,
+    n: usize,
+    given: &[(String, Datum)],
+) -> Option<Datum> {
     most_tolerant(entry, n, given, byzantine).map(|(parameters, _)| parameters)
 }
 
 /// The first admissible parameters for `n` processes that fill the roles, and whose faults have the
 /// greatest `bound`.
-pub fn most_tolerant(
+pub(crate) fn most_tolerant(
     entry: &Entry,
     n: usize,
     given: &[(String, Datum)],
@@ -51,7 +55,7 @@ pub fn most_tolerant(
 }
 
 /// The faults of the algorithm in the smallest cluster in which they are not benign.
-pub fn fault_model(entry: &Entry) -> Faults {
+pub(crate) fn fault_model(entry: &Entry) -> Faults {
     let sizes = (1..=LARGEST_DEFAULT).filter(|_| entry.machine.algorithm().faults.is_some());
     let mut models = sizes
         .filter_map(|n| most_tolerant(entry, n, entry.fixed(), tolerated))
@@ -61,7 +65,7 @@ pub fn fault_model(entry: &Entry) -> Faults {
 
 /// The sizes that runs are drawn from, if the algorithm tolerates lies. With Byzantine faults it is
 /// mostly the smallest size that does.
-pub fn sizes(entry: &Entry) -> Option<Vec<usize>> {
+pub(crate) fn sizes(entry: &Entry) -> Option<Vec<usize>> {
     let model = Some(fault_model(entry)).filter(|model| *model != Faults::Benign)?;
     let bound = |n: usize| {
         most_tolerant(entry, n, entry.fixed(), tolerated).map_or(0, |(_, faults)| tolerated(faults))
@@ -84,7 +88,7 @@ pub fn sizes(entry: &Entry) -> Option<Vec<usize>> {
 }
 
 /// Those of `allowed` that the algorithm's fault model has.
-pub fn of_model(entry: &Entry, allowed: &[Lie]) -> Vec<Lie> {
+pub(crate) fn of_model(entry: &Entry, allowed: &[Lie]) -> Vec<Lie> {
     let applicable = match fault_model(entry) {
         Faults::Benign => &[],
         Faults::Value { .. } => &[Lie::Alter][..],
@@ -99,14 +103,14 @@ fn counts(coverage: &Coverage, lie: Lie) -> [u64; 2] {
 }
 
 /// The row of a lie in the table of faults.
-pub fn row(coverage: &Coverage, lie: Lie) -> Vec<String> {
+pub(crate) fn row(coverage: &Coverage, lie: Lie) -> Vec<String> {
     std::iter::once(lie.to_string())
         .chain(counts(coverage, lie).map(|count| grouped(count.into())))
         .collect()
 }
 
 /// The same for `--json`.
-pub fn json(coverage: &Coverage, lie: Lie) -> Value {
+pub(crate) fn json(coverage: &Coverage, lie: Lie) -> Value {
     let [runs, times] = counts(coverage, lie);
     json!({ "fault": lie.name(), "runs": runs, "times": times })
 }

@@ -10,7 +10,7 @@ fn name(condition: Option<Condition>) -> &'static str {
     condition.map_or("none", Condition::name)
 }
 
-pub fn print(progress: &ProgressCoverage) {
+pub(crate) fn print(progress: &ProgressCoverage) {
     let count = |runs: u64| grouped(runs.into());
     let runs: u64 = progress.runs.values().sum();
     if runs > 1 {
@@ -58,7 +58,7 @@ pub fn print(progress: &ProgressCoverage) {
     }
 }
 
-pub fn json(progress: &ProgressCoverage) -> Value {
+pub(crate) fn json(progress: &ProgressCoverage) -> Value {
     let finding = |Finding { runs, seed, says, .. }: &Finding| json!({ "runs": runs, "seed": seed, "says": says });
     let conditions = progress.runs.iter().map(|(condition, runs)| {
         json!({

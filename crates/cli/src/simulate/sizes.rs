@@ -11,7 +11,7 @@ use heardof_sim::{Swarm, Tally};
 use serde_json::{Value, json};
 
 /// The runs of one part of a list, most often one number of processes.
-pub struct OfSize {
+pub(crate) struct OfSize {
     processes: String,
     tally: Tally,
     /// Processor time, in seconds.
@@ -24,7 +24,7 @@ impl OfSize {
         1e6 * self.seconds / self.tally.process_rounds.max(1) as f64
     }
     /// What is to be known of it.
-    pub fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         let Tally { runs, process_rounds, pairs, excused, .. } = self.tally;
         json!({ "n": self.processes, "runs": runs, "process_rounds": process_rounds, "decisions": pairs, "excused": excused,
             "microseconds_a_process_round": self.cost() })
@@ -32,7 +32,7 @@ impl OfSize {
 }
 
 /// Runs all seeds with each part of the list by itself; the sum of all, and the parts.
-pub fn each(
+pub(crate) fn each(
     subject: &Subject<'_>,
     campaign: &Campaign<'_>,
     sizes: &Sizes,
@@ -53,7 +53,7 @@ pub fn each(
 }
 
 /// Tells the parts, if there are any.
-pub fn print(sizes: &[OfSize]) {
+pub(crate) fn print(sizes: &[OfSize]) {
     if sizes.is_empty() {
         return;
     }

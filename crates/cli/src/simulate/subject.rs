@@ -25,14 +25,14 @@ const MAX_ROUNDS_PER_JUDGED: u64 = 20;
 
 /// What runs may inject.
 #[derive(Default)]
-pub struct Allowed {
+pub(crate) struct Allowed {
     pub faults: Vec<FaultKind>,
     pub lies: Vec<Lie>,
     pub conditions: Vec<Condition>,
 }
 
 /// An algorithm under simulation.
-pub struct Subject<'a> {
+pub(crate) struct Subject<'a> {
     pub entry: &'a Entry,
     pub lifetime: Lifetime,
     /// The length of its first instance, if it is long-lived.
@@ -56,19 +56,19 @@ pub struct Subject<'a> {
 
 /// What some runs have found, and how much they have tested.
 #[derive(Clone, Default)]
-pub struct Runs {
+pub(crate) struct Runs {
     pub tally: Tally,
     pub coverage: Coverage,
 }
 
 impl Runs {
-    pub fn add(&mut self, other: &Runs) {
+    pub(crate) fn add(&mut self, other: &Runs) {
         self.tally.add(other.tally.clone());
         self.coverage.add(&other.coverage);
     }
 
     /// Prints the assumptions that runs violated.
-    pub fn print_assumptions(&self) {
+    pub(crate) fn print_assumptions(&self) {
         let coverage = &self.coverage;
         if coverage.violated.is_empty() {
             return;
@@ -89,7 +89,7 @@ impl Runs {
 
 /// Why runs without a failure are no evidence.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Untested {
+pub(crate) enum Untested {
     NoRound,
     NoClaim,
     /// Every run violated one of these assumptions before any property was required.
@@ -138,7 +138,7 @@ impl fmt::Display for Untested {
 }
 
 impl<'a> Subject<'a> {
-    pub fn new(
+    pub(crate) fn new(
         entry: &'a Entry,
         rounds: Option<u32>,
         allowed: &Allowed,
@@ -199,16 +199,16 @@ impl<'a> Subject<'a> {
     }
 
     /// What simulates it.
-    pub fn typed(&self) -> &dyn Typed {
+    pub(crate) fn typed(&self) -> &dyn Typed {
         &*self.adjusted
     }
 
-    pub fn simulate(&self, campaign: &Campaign<'_>) -> Result<Runs, Failure> {
+    pub(crate) fn simulate(&self, campaign: &Campaign<'_>) -> Result<Runs, Failure> {
         self.typed().simulate(campaign).map(|(tally, coverage)| Runs { tally, coverage })
     }
 
     /// Why runs with this result have tested nothing, if so.
-    pub fn untested(&self, Runs { tally, coverage }: &Runs) -> Option<Untested> {
+    pub(crate) fn untested(&self, Runs { tally, coverage }: &Runs) -> Option<Untested> {
         let judged_termination =
             tally.bounded > 0 || (self.promises_outputs && tally.pairs > tally.excused);
         let violated = || coverage.violated.keys().copied().collect();
@@ -234,7 +234,7 @@ impl<'a> Subject<'a> {
     }
 
     /// A plan in words.
-    pub fn describe(&self, plan: &Plan) -> String {
+    pub(crate) fn describe(&self, plan: &Plan) -> String {
         let who = if plan.hostile { "all processes" } else { "one process" };
         let requests = if self.reads_requests && !self.has_clients() {
             format!("bursts of {} requests to {who}, ", plan.burst)
@@ -257,7 +257,7 @@ impl<'a> Subject<'a> {
     }
 
     /// What each run executes.
-    pub fn each_run(&self, instances: u64) -> String {
+    pub(crate) fn each_run(&self, instances: u64) -> String {
         match self.lifetime.is_long_lived() {
             true => format!(
                 "{instances} long-lived instances (the first for {} rounds)",
@@ -268,7 +268,7 @@ impl<'a> Subject<'a> {
     }
 
     /// Prints how often the termination property was judged against its proved bound.
-    pub fn print_bound(&self, tally: &Tally) {
+    pub(crate) fn print_bound(&self, tally: &Tally) {
         let (runs, good) =
             (grouped(tally.bounded.into()), "had as many good phases as the proof requires");
         if self.promises_outputs {
@@ -288,7 +288,7 @@ impl<'a> Subject<'a> {
         }
     }
 
-    pub fn print_lies(&self, Runs { coverage, .. }: &Runs) {
+    pub(crate) fn print_lies(&self, Runs { coverage, .. }: &Runs) {
         if self.lies.is_empty() {
             return;
         }
@@ -303,7 +303,7 @@ impl<'a> Subject<'a> {
         }
     }
 
-    pub fn print_requests(&self, Runs { coverage, .. }: &Runs) {
+    pub(crate) fn print_requests(&self, Runs { coverage, .. }: &Runs) {
         if self.reads_requests {
             println!("{} requests read", grouped(coverage.requests_read.into()));
         }
@@ -314,7 +314,7 @@ impl<'a> Subject<'a> {
         }
     }
 
-    pub fn print_progress(&self, runs: &Runs) {
+    pub(crate) fn print_progress(&self, runs: &Runs) {
         let progress = &runs.coverage.progress;
         progress::print(progress);
 
@@ -332,7 +332,7 @@ impl<'a> Subject<'a> {
     }
 
     /// Adds the coverage, and why nothing was tested, to a JSON object.
-    pub fn add_json(&self, mut result: Value, runs: &Runs) -> Value {
+    pub(crate) fn add_json(&self, mut result: Value, runs: &Runs) -> Value {
         let coverage = &runs.coverage;
         result["long_lived"] = json!(self.lifetime.is_long_lived());
         result["requests_read"] = json!(coverage.requests_read);
@@ -351,7 +351,7 @@ impl<'a> Subject<'a> {
     }
 
     /// The verdict on runs with this result.
-    pub fn verdict(&self, runs: &Runs) -> Verdict {
+    pub(crate) fn verdict(&self, runs: &Runs) -> Verdict {
         if self.untested(runs).is_some() {
             Verdict::Undecided
         } else {
@@ -359,7 +359,7 @@ impl<'a> Subject<'a> {
         }
     }
 
-    pub fn print_left_to_check(&self) {
+    pub(crate) fn print_left_to_check(&self) {
         print!("{}", crate::lock_step::line(self.entry));
         if !self.left_to_check.is_empty() {
             println!("left to check: {}", self.left_to_check.join(", "));

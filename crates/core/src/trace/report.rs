@@ -9,7 +9,7 @@ use crate::system::SystemData;
 use std::fmt;
 
 /// How many mismatches are described; further ones are only counted.
-pub const MAX_MISMATCHES: usize = 100;
+pub(crate) const MAX_MISMATCHES: usize = 100;
 
 /// What a replay found.
 #[derive(Clone, PartialEq, Eq, Debug)]

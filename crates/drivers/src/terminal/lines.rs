@@ -12,10 +12,10 @@ use std::sync::mpsc::{Receiver, sync_channel};
 const LONGEST_LINE: u64 = 64 << 20;
 
 /// How many parsed lines wait for the algorithm.
-pub const READ_AHEAD: usize = 16;
+pub(crate) const READ_AHEAD: usize = 16;
 
 /// A line that is not blank.
-pub struct Line {
+pub(crate) struct Line {
     /// From 1.
     pub number: u64,
     /// Its request, or why it has none.
@@ -23,7 +23,7 @@ pub struct Line {
 }
 
 /// Starts to read standard input.
-pub fn spawn(sort: Sort, reader: Reader, waker: Waker) -> Receiver<Line> {
+pub(crate) fn spawn(sort: Sort, reader: Reader, waker: Waker) -> Receiver<Line> {
     let (send, lines) = sync_channel(READ_AHEAD);
     std::thread::spawn(move || {
         read(&mut std::io::stdin().lock(), &sort, reader, LONGEST_LINE, &mut |line| {

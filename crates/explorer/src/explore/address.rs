@@ -7,18 +7,18 @@
 use crate::page::cut;
 
 /// The most expressions of a page.
-pub const MAX_EXPRESSIONS: usize = 8;
+pub(crate) const MAX_EXPRESSIONS: usize = 8;
 
 /// What the user inspects.
 #[derive(Default)]
-pub struct Focus {
+pub(crate) struct Focus {
     pub expressions: Vec<String>,
     /// The index of the process whose branches are shown.
     pub process: Option<usize>,
 }
 
 /// The parts of a fragment.
-pub struct Address<'a> {
+pub(crate) struct Address<'a> {
     /// The encoded scenario.
     pub run: &'a str,
     pub focus: Focus,
@@ -26,7 +26,7 @@ pub struct Address<'a> {
 }
 
 /// Encodes lines of a scenario, without their indentation.
-pub fn encode(text: &str) -> String {
+pub(crate) fn encode(text: &str) -> String {
     let mut encoded = String::with_capacity(text.len());
     for byte in text.lines().flat_map(|line| line.trim_start().bytes().chain([b'\n'])) {
         match byte {
@@ -41,7 +41,7 @@ pub fn encode(text: &str) -> String {
     encoded
 }
 
-pub fn decode(encoded: &str) -> Result<String, String> {
+pub(crate) fn decode(encoded: &str) -> Result<String, String> {
     let (mut bytes, mut rest) = (vec![], encoded.as_bytes());
     while let [first, after @ ..] = rest {
         rest = after;
@@ -61,14 +61,14 @@ pub fn decode(encoded: &str) -> Result<String, String> {
     String::from_utf8(bytes).map_err(|_| "its `%` escapes are not UTF-8".into())
 }
 
-pub fn join(run: &str, focus: &Focus, at: usize) -> String {
+pub(crate) fn join(run: &str, focus: &Focus, at: usize) -> String {
     let watch = |text: &String| format!("&watch={}", encode(text).trim_end_matches(';'));
     let expressions: String = focus.expressions.iter().map(watch).collect();
     let process = focus.process.map_or(String::new(), |p| format!("&process={p}"));
     format!("run={run}{expressions}{process}&at={at}")
 }
 
-pub fn split(fragment: &str) -> Result<Address<'_>, String> {
+pub(crate) fn split(fragment: &str) -> Result<Address<'_>, String> {
     let rest = fragment
         .strip_prefix("run=")
         .ok_or_else(|| format!("expected `#run=`, found `#{}`", cut(fragment, 30)))?;

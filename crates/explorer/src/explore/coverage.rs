@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 /// What was executed of a function, in all of its calls together.
 #[derive(Default)]
-pub struct Coverage {
+pub(crate) struct Coverage {
     /// Its name in the IR, after that of its round: `Vote::update`.
     pub name: String,
     /// For the position of each node: whether its innermost branch was taken.
@@ -25,7 +25,12 @@ pub struct Coverage {
 }
 
 /// `send`, `update`, and the helpers that these have called at `p`.
-pub fn of_process(typed: &Arc<Typed>, before: &SystemData, round: &Round, p: Pid) -> Vec<Coverage> {
+pub(crate) fn of_process(
+    typed: &Arc<Typed>,
+    before: &SystemData,
+    round: &Round,
+    p: Pid,
+) -> Vec<Coverage> {
     let code = &typed.rounds[before.round % typed.rounds.len()];
     let steps = [&code.send, &code.update];
 

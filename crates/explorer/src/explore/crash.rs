@@ -12,7 +12,7 @@ use crate::scenario::step::Frame;
 use heardof_core::{Pid, Set};
 
 /// Crashes `p` in the round that leads to the frame `at`, or lets it run if it is down there.
-pub fn toggle(model: &Model<'_>, run: &mut Run, at: usize, p: Pid) -> Result<(), String> {
+pub(crate) fn toggle(model: &Model<'_>, run: &mut Run, at: usize, p: Pid) -> Result<(), String> {
     let old = run.scenario().clone();
     let mut new = old.clone();
     let was_down = run.frames()[at - 1].crashed().contains(&p);
@@ -43,7 +43,7 @@ pub fn toggle(model: &Model<'_>, run: &mut Run, at: usize, p: Pid) -> Result<(),
 
 /// Crashes the processes that were missed up to the frame `at`, if the next round satisfies the
 /// assumptions only then.
-pub fn follow_losses(model: &Model<'_>, run: &mut Run, at: usize) {
+pub(crate) fn follow_losses(model: &Model<'_>, run: &mut Run, at: usize) {
     if !model.assumes_crashes || !run.frames().get(at + 1).is_some_and(Frame::is_outside) {
         return;
     }
@@ -60,7 +60,7 @@ pub fn follow_losses(model: &Model<'_>, run: &mut Run, at: usize) {
 
 /// Sets the choices of the round that leads to the frame `at`. The crashes that follow from its
 /// losses come and go with them.
-pub fn set_round(model: &Model<'_>, run: &mut Run, at: usize, choices: Choices) {
+pub(crate) fn set_round(model: &Model<'_>, run: &mut Run, at: usize, choices: Choices) {
     let kernel = |run: &Run| run.frames()[at].state.kernel.clone();
     let before = kernel(run);
     run.set(model, at - 1, choices);

@@ -55,7 +55,12 @@ fn toggle_all(choices: &mut Choices, links: &[(Pid, Pid)]) {
 }
 
 /// Edits the round that leads to the frame `at`.
-pub fn round(model: &Model<'_>, run: &mut Run, at: usize, edit: &RoundEdit) -> Result<(), String> {
+pub(crate) fn round(
+    model: &Model<'_>,
+    run: &mut Run,
+    at: usize,
+    edit: &RoundEdit,
+) -> Result<(), String> {
     let Some(old @ Frame { round: Some(taken), .. }) = run.frames().get(at) else {
         return Err("there is no round at the start".into());
     };
@@ -161,7 +166,7 @@ fn edited(
 }
 
 /// The choices of the round after the frame `at`, with the losses of the round before it.
-pub fn repeated(scenario: &Scenario, at: usize) -> Choices {
+pub(crate) fn repeated(scenario: &Scenario, at: usize) -> Choices {
     let mut next = scenario.rounds.get(at).cloned().unwrap_or_default();
     next.links.retain(|_, link| !link.is_loss());
 
@@ -173,7 +178,7 @@ pub fn repeated(scenario: &Scenario, at: usize) -> Choices {
 }
 
 /// The scenario after an edit of its setup. Another size starts a new run.
-pub fn setup(
+pub(crate) fn setup(
     model: &Model<'_>,
     mut scenario: Scenario,
     edit: &SetupEdit,

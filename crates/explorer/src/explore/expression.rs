@@ -17,7 +17,7 @@ use heardof_reader::Diagnostic;
 /// The most characters of an expression.
 const MAX_CHARS: usize = 1000;
 
-pub struct Expression {
+pub(crate) struct Expression {
     program: Program,
     fragment: Fragment,
     speaks: Speaks,
@@ -27,7 +27,7 @@ pub struct Expression {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum ExpressionError {
+pub(crate) enum ExpressionError {
     #[error("an expression has at most {MAX_CHARS} characters")]
     TooLong,
     #[error("{}", described(.0))]
@@ -58,7 +58,7 @@ enum Argument {
 
 impl Expression {
     /// Compiles `text` for the runs that begin like `scenario`.
-    pub fn compile(
+    pub(crate) fn compile(
         model: &Model<'_>,
         scenario: &Scenario,
         text: &str,
@@ -128,13 +128,18 @@ impl Expression {
     }
 
     /// Whether each process has its own value.
-    pub fn is_per_process(&self) -> bool {
+    pub(crate) fn is_per_process(&self) -> bool {
         self.arguments.iter().any(|argument| matches!(argument, Argument::State | Argument::Id))
     }
 
     /// The value for `p` in the frame `at`. `None` if that frame lacks a round or a state that the
     /// expression needs.
-    pub fn value(&self, frames: &[Frame], at: usize, p: Pid) -> Option<Result<Datum, Stuck>> {
+    pub(crate) fn value(
+        &self,
+        frames: &[Frame],
+        at: usize,
+        p: Pid,
+    ) -> Option<Result<Datum, Stuck>> {
         let Frame { state, round, .. } = frames.get(at).filter(|frame| !frame.is_stuck())?;
         let subject = match self.speaks {
             Speaks::Step => Subject::Step(&frames[at.checked_sub(1)?].state, state),

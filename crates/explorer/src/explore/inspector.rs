@@ -14,14 +14,14 @@ use heardof_reader::{File, outline};
 use std::collections::BTreeMap;
 
 #[derive(Default)]
-pub struct Inspector {
+pub(crate) struct Inspector {
     pub focus: Focus,
     files: Vec<(File, Vec<outline::Function>)>,
     compiled: BTreeMap<String, Compiled>,
     target: Target,
 }
 
-pub type Compiled = Result<Expression, ExpressionError>;
+pub(crate) type Compiled = Result<Expression, ExpressionError>;
 
 /// What a compiled expression depends on, besides the algorithm.
 #[derive(Default, PartialEq)]
@@ -33,12 +33,12 @@ struct Target {
 
 impl Inspector {
     /// An inspector for the algorithm that was read from `sources`.
-    pub fn new(sources: &[File]) -> Inspector {
+    pub(crate) fn new(sources: &[File]) -> Inspector {
         let files = sources.iter().map(|file| (file.clone(), outline::functions(&file.text)));
         Inspector { files: files.collect(), ..Inspector::default() }
     }
 
-    pub fn edit(&mut self, edit: &FocusEdit) -> Result<(), String> {
+    pub(crate) fn edit(&mut self, edit: &FocusEdit) -> Result<(), String> {
         let (index, text) = match edit {
             FocusEdit::Watch { index, value } => (*index, value.replace(char::is_control, " ")),
             FocusEdit::Select { p } => {
@@ -60,7 +60,7 @@ impl Inspector {
     }
 
     /// Compiles the expressions of the focus for `run`.
-    pub fn compile(&mut self, model: &Model<'_>, run: &Run) {
+    pub(crate) fn compile(&mut self, model: &Model<'_>, run: &Run) {
         let scenario = run.scenario();
         let is_scheduled = schedule::is_scheduled(run.machine(model).algorithm());
         let target = Target { n: scenario.setup.n, max_late: scenario.late.bound, is_scheduled };
@@ -75,17 +75,17 @@ impl Inspector {
     }
 
     /// The expressions that are compiled, in the user's order.
-    pub fn expressions(&self) -> impl Iterator<Item = (&String, &Compiled)> {
+    pub(crate) fn expressions(&self) -> impl Iterator<Item = (&String, &Compiled)> {
         self.focus.expressions.iter().filter_map(|text| self.compiled.get_key_value(text))
     }
 
-    pub fn has_sources(&self) -> bool {
+    pub(crate) fn has_sources(&self) -> bool {
         !self.files.is_empty()
     }
 
     /// The source of a function. Positions in the IR name no file, so it is the only function of
     /// that name that contains them all. Generated code has none.
-    pub fn source(&self, coverage: &Coverage) -> Option<(&File, &outline::Function)> {
+    pub(crate) fn source(&self, coverage: &Coverage) -> Option<(&File, &outline::Function)> {
         let words: Vec<&str> =
             coverage.name.split(|c: char| !c.is_alphanumeric() && c != '_').collect();
         let is_named = |name: &String| words.contains(&name.as_str());

@@ -26,14 +26,14 @@ pub struct Bounds {
     pub time: Duration,
 }
 
-pub enum Found {
+pub(crate) enum Found {
     Violation(Box<Violation>),
     /// The sentence says what was searched.
     Nothing(String),
 }
 
 /// Searches the runs that continue `state`, which follows the `earlier` calls.
-pub fn search(
+pub(crate) fn search(
     machine: &dyn Machine,
     (earlier, state): (&[Vec<heardof_core::history::Calls>], &SystemData),
     bounds: Bounds,
@@ -109,7 +109,7 @@ pub fn search(
 
 /// Searches the runs with the size and the parameters of `first`, from any inputs, faulty members
 /// and coordinators.
-pub fn search_setups(
+pub(crate) fn search_setups(
     machine: &dyn Machine,
     first: &SystemData,
     bounds: Bounds,

@@ -36,13 +36,13 @@ const DIAGRAM_ROUNDS: usize = 64;
 const MAX_FINDINGS: usize = 30;
 
 /// A sentence about the last action, or about the run.
-pub enum Notice {
+pub(crate) enum Notice {
     Remark(String),
     /// The action has changed nothing, for this reason.
     Refusal(String),
 }
 
-pub fn page(
+pub(crate) fn page(
     model: &Model<'_>,
     run: &Run,
     at: usize,
@@ -98,7 +98,7 @@ pub fn page(
 }
 
 /// The page while the source of the algorithm cannot be read.
-pub fn source_errors(subject: &Subject, errors: &str) -> String {
+pub(crate) fn source_errors(subject: &Subject, errors: &str) -> String {
     let says =
         "The source has errors. Your choices are kept, and are replayed when you save it again.";
     format!(
@@ -110,7 +110,7 @@ pub fn source_errors(subject: &Subject, errors: &str) -> String {
 }
 
 /// The page for a run that cannot be read, with its text to repair.
-pub fn unreadable(subject: &Subject, problem: &str, text: &str) -> String {
+pub(crate) fn unreadable(subject: &Subject, problem: &str, text: &str) -> String {
     format!(
         "{}<div id=\"verdict\" class=\"verdict undecided\" role=\"alert\"><span>{}</span></div>\
          <textarea id=\"repair\" rows=\"18\" spellcheck=\"false\" \

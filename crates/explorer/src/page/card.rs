@@ -19,13 +19,13 @@ const MOST_PLAIN_CHARS: usize = 26;
 const MOST_ARROW_CHARS: usize = 12;
 
 /// Whether a forged message is written beside its arrow. If not, the receiver's card has it.
-pub fn fits_arrow(message: &Message) -> bool {
+pub(crate) fn fits_arrow(message: &Message) -> bool {
     message.text.chars().count() <= MOST_ARROW_CHARS
 }
 
 /// Lines of text in a frame; without any a dot.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Card {
+pub(crate) struct Card {
     /// The lines.
     pub lines: Vec<String>,
     /// The decision that the process has made by then, by its number.
@@ -48,18 +48,18 @@ impl Card {
     }
 
     /// How much room it takes.
-    pub fn width(&self) -> f64 {
+    pub(crate) fn width(&self) -> f64 {
         let most = self.lines.iter().map(|line| line.chars().count()).max();
         most.map_or(12.0, |chars| chars as f64 * CHAR + 14.0)
     }
 
     /// How high it is.
-    pub fn height(&self) -> f64 {
+    pub(crate) fn height(&self) -> f64 {
         self.lines.len() as f64 * LINE + 8.0
     }
 
     /// Draws it for process `p`, beginning at `x`, on the line at `y`.
-    pub fn draw(&self, out: &mut Drawing, x: f64, y: f64, p: usize) {
+    pub(crate) fn draw(&self, out: &mut Drawing, x: f64, y: f64, p: usize) {
         let word = if self.decides { "decides" } else { "decided" };
         let colour = self.decided.map_or(String::new(), |d| format!(" {word} d{}", d % DECISIONS));
         if self.lines.is_empty() {
@@ -90,14 +90,14 @@ impl Card {
 }
 
 /// The cards of a run.
-pub struct Cards<'a> {
+pub(crate) struct Cards<'a> {
     run: &'a Run,
     decisions: Vec<&'a str>,
 }
 
 impl<'a> Cards<'a> {
     /// Those of this run.
-    pub fn new(run: &'a Run) -> Cards<'a> {
+    pub(crate) fn new(run: &'a Run) -> Cards<'a> {
         Cards { run, decisions: run.decisions() }
     }
 
@@ -106,12 +106,12 @@ impl<'a> Cards<'a> {
     }
 
     /// The number of what process `p` has decided in a state.
-    pub fn decided(&self, p: usize, state: &State) -> Option<usize> {
+    pub(crate) fn decided(&self, p: usize, state: &State) -> Option<usize> {
         self.run.decided(p, state).and_then(|decision| self.number(decision))
     }
 
     /// The number of what process `p` had decided by its rounds in the end.
-    pub fn last(&self, p: usize) -> Option<usize> {
+    pub(crate) fn last(&self, p: usize) -> Option<usize> {
         let state = self
             .run
             .rounds
@@ -137,14 +137,14 @@ impl<'a> Cards<'a> {
     }
 
     /// Of the first state what tells processes apart; if nothing does, what is not empty.
-    pub fn start(&self, p: usize) -> Option<Card> {
+    pub(crate) fn start(&self, p: usize) -> Option<Card> {
         let lines = self.start_lines(p);
         let decided = self.decided(p, &self.run.processes[p].start);
         (!lines.is_empty()).then(|| Card::new(lines, decided, true))
     }
 
     /// The whole text of that card.
-    pub fn start_lines(&self, p: usize) -> Vec<String> {
+    pub(crate) fn start_lines(&self, p: usize) -> Vec<String> {
         let state = &self.run.processes[p].start;
         let known = || {
             self.run
@@ -170,7 +170,7 @@ impl<'a> Cards<'a> {
 
     /// What the `k`-th round shown changes at process `p`, or how the process ends in it. `None`:
     /// it has no part in it.
-    pub fn round(&self, k: usize, p: usize) -> Option<Card> {
+    pub(crate) fn round(&self, k: usize, p: usize) -> Option<Card> {
         let step = &self.run.rounds[k].steps[p];
         if !step.acts {
             return self.ending(k, p);
@@ -194,7 +194,7 @@ impl<'a> Cards<'a> {
     }
 
     /// The same as whole lines, without messages and without the changes of `outboxes`.
-    pub fn round_lines(&self, k: usize, p: usize, outboxes: &[&str]) -> Vec<String> {
+    pub(crate) fn round_lines(&self, k: usize, p: usize, outboxes: &[&str]) -> Vec<String> {
         let step = &self.run.rounds[k].steps[p];
         let recovery = Vec::from_iter(step.came_back.then(|| "recovered".into()));
         match step.acts {
@@ -232,7 +232,7 @@ impl<'a> Cards<'a> {
 
     /// What became of process `p` by round `next`, after the last one shown. `None`: there is
     /// nothing to say.
-    pub fn end(&self, p: usize, next: usize) -> Option<Card> {
+    pub(crate) fn end(&self, p: usize, next: usize) -> Option<Card> {
         let state = self
             .run
             .rounds

@@ -18,7 +18,7 @@ use super::svg::{DECISIONS, Drawing, cut, escaped};
 use std::fmt::Write as _;
 
 /// With more processes no lines are drawn, only the heard-of sets.
-pub const MOST_PROCESSES: usize = 16;
+pub(crate) const MOST_PROCESSES: usize = 16;
 
 /// How wide a row of rounds may become, in pixels.
 const WIDTH: f64 = 1180.0;
@@ -73,7 +73,7 @@ impl Frame {
 }
 
 /// Draws a run: pictures to put below each other.
-pub fn draw(run: &Run) -> Vec<Drawing> {
+pub(crate) fn draw(run: &Run) -> Vec<Drawing> {
     let artist = Artist::new(run);
     let columns = artist.columns();
     let widest = rows(&columns, WIDTH);
@@ -109,7 +109,7 @@ fn rows(columns: &[Column], width: f64) -> Vec<&[Column]> {
 }
 
 /// The same as one picture.
-pub fn drawn(run: &Run) -> Drawing {
+pub(crate) fn drawn(run: &Run) -> Drawing {
     let mut all = Drawing::default();
     for row in draw(run) {
         let at = if all.height > 0.0 { all.height + 20.0 } else { 0.0 };

@@ -14,13 +14,13 @@ use super::card::Cards;
 use super::story::{Message, Run};
 use super::svg::{cut, escaped};
 
-pub const STYLE: &str = include_str!("sequence.css");
+pub(crate) const STYLE: &str = include_str!("sequence.css");
 
 /// The most characters of a message or of one change.
 const MAX_CHARS: usize = 300;
 
 /// What to draw.
-pub struct Sequence<'a> {
+pub(crate) struct Sequence<'a> {
     pub run: &'a Run,
     /// The fields whose changes are left out.
     pub outboxes: &'a [&'a str],
@@ -36,7 +36,7 @@ struct Arrow<'a> {
 }
 
 impl Sequence<'_> {
-    pub fn html(&self) -> String {
+    pub(crate) fn html(&self) -> String {
         let run = self.run;
         let cards = Cards::new(run);
         let name = |p: usize| format!("<text x=\"{}\" y=\"15\">p{p}</text>", self.x(p));

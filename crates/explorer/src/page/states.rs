@@ -8,7 +8,7 @@ use super::svg::escaped;
 const MANY_FIELDS: usize = 3;
 
 /// The table of a run.
-pub fn table(run: &Run) -> String {
+pub(crate) fn table(run: &Run) -> String {
     let processes: String =
         (0..run.processes.len()).map(|p| format!("<th scope=col>p{p}</th>")).collect();
     let checked = if run.fields.len() > MANY_FIELDS { " checked" } else { "" };

@@ -3,12 +3,12 @@
 use std::fmt::{Arguments, Write};
 
 /// A colour: its name in style sheets, and what it is on white and on black.
-pub type Colour = (&'static str, &'static str, &'static str);
+pub(crate) type Colour = (&'static str, &'static str, &'static str);
 
 /// The palette. What is written or drawn in `ink`, `dim` and the colours after them can be read on
 /// `paper` and on `band`, and `on` on every `d..`: these are the colours of decisions, which
 /// colour-blind readers can distinguish, too.
-pub const PALETTE: [Colour; 17] = [
+pub(crate) const PALETTE: [Colour; 17] = [
     ("paper", "#ffffff", "#12161b"),
     ("band", "#f2f5f8", "#1b2128"),
     ("on", "#ffffff", "#0d1116"),
@@ -29,10 +29,10 @@ pub const PALETTE: [Colour; 17] = [
 ];
 
 /// How many colours there are for decisions; more of them take turns.
-pub const DECISIONS: usize = 6;
+pub(crate) const DECISIONS: usize = 6;
 
 /// The style of pictures, in terms of the palette.
-pub const STYLE: &str = include_str!("picture.css");
+pub(crate) const STYLE: &str = include_str!("picture.css");
 
 /// Text that is no markup.
 pub fn escaped(text: &str) -> String {

@@ -8,7 +8,7 @@ fn message(from: usize) -> Message {
 }
 
 /// Two processes; in each round p0 hears both and takes 1, and p1 hears only itself.
-pub fn two(rounds: usize) -> Run {
+pub(crate) fn two(rounds: usize) -> Run {
     let state = |x: &str, decision: &str| vec![x.to_string(), decision.to_string()];
     let field = |name: &str, output: bool| Field { name: name.into(), output, sort: None };
     let step = |heard: &[usize], missed: &[usize], after: Vec<String>| Step {
@@ -38,7 +38,7 @@ pub fn two(rounds: usize) -> Run {
     }
 }
 
-pub fn page(runs: Vec<Run>) -> Page {
+pub(crate) fn page(runs: Vec<Run>) -> Page {
     let mut page = Page::new("a & b");
     for run in runs {
         let (verdict, reproduce) =

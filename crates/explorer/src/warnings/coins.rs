@@ -9,7 +9,7 @@ use heardof_core::ir::adversary::restart;
 use heardof_core::typed::{ContextOp, Effects, Expr, Node, Round, Ty, Typed};
 
 /// A warning at the second call of each round that has one.
-pub fn repeated_coins(typed: &Typed) -> Vec<Warning> {
+pub(crate) fn repeated_coins(typed: &Typed) -> Vec<Warning> {
     let warning = |round: &Round| {
         let functions = [&round.send].into_iter().chain(&round.ready).chain([&round.update]);
         let bodies = functions.chain(restart(typed)).flat_map(|function| &function.body);

@@ -51,7 +51,7 @@ pub(super) struct Constants {
 }
 
 impl Constants {
-    pub fn of(typed: &Typed, bodies: &[Expr], sorts: &Sorts) -> Constants {
+    pub(crate) fn of(typed: &Typed, bodies: &[Expr], sorts: &Sorts) -> Constants {
         let sent = typed.rounds.iter().map(|round| round.message.clone()).collect();
         let mut found = Constants { sent, ..Constants::default() };
         nodes(bodies).into_iter().for_each(|e| found.note(typed, e));
@@ -61,7 +61,7 @@ impl Constants {
     }
 
     /// Small constants keep no ratios, so clocks are then ordinary counters.
-    pub fn for_scale(mut self, scale: &Scale) -> Constants {
+    pub(crate) fn for_scale(mut self, scale: &Scale) -> Constants {
         if !scale.is_real() {
             self.clocks.clear();
             self.ticks.clear();
@@ -69,12 +69,15 @@ impl Constants {
         self
     }
 
-    pub fn has_drift(&self) -> bool {
+    pub(crate) fn has_drift(&self) -> bool {
         self.by_sort.keys().any(|sort| self.drift(sort).is_some())
     }
 
     /// The constants that may bound a number, in ascending order.
-    pub fn of_number(&self, number: &Operand) -> impl Iterator<Item = (&u64, &Term)> + use<'_> {
+    pub(crate) fn of_number(
+        &self,
+        number: &Operand,
+    ) -> impl Iterator<Item = (&u64, &Term)> + use<'_> {
         let has_constants = number.dimension.is_none_or(|it| it.has_constants);
         self.with_sort(&number.sort).filter(move |_| has_constants)
     }
@@ -130,7 +133,7 @@ impl Constants {
     }
 
     /// Whether the numbers of a sort are times on a clock that no message reveals.
-    pub fn is_local_time(&self, sort: &Sort) -> bool {
+    pub(crate) fn is_local_time(&self, sort: &Sort) -> bool {
         self.with_sort(sort).any(|(value, _)| *value >= MIN_DURATION)
             && self.clocks.values().any(|own| own == sort)
             && !self.sent.iter().any(|message| message.any(&|part| part == sort))
@@ -141,7 +144,7 @@ impl Constants {
     }
 
     /// That a deadline of q comes no earlier than one of i, even if the clock of q is the fast one.
-    pub fn outlasting(&self, of_q: &[Operand]) -> Vec<Test> {
+    pub(crate) fn outlasting(&self, of_q: &[Operand]) -> Vec<Test> {
         let is_number = |it: &&Operand| it.form == Form::Plain && self.has_bounds(it);
         let numbers = || of_q.iter().filter(is_number).filter(|it| it.mentions(&Q));
         let is_clock = |it: &&Operand| self.is_clock(it);

@@ -54,59 +54,59 @@ pub(super) struct Operand {
 }
 
 impl Operand {
-    pub fn new(term: Term, name: impl Into<String>, sort: Sort, root: Root) -> Operand {
+    pub(crate) fn new(term: Term, name: impl Into<String>, sort: Sort, root: Root) -> Operand {
         let name = name.into();
         Operand { term, name, sort, form: Form::Plain, root, binder: None, dimension: None }
     }
-    pub fn test(term: Term, name: impl Into<String>, root: Root) -> Operand {
+    pub(crate) fn test(term: Term, name: impl Into<String>, root: Root) -> Operand {
         Operand { form: Form::Test, ..Operand::new(term, name, Sort::Bool, root) }
     }
 
-    pub fn mentions(&self, part: &Term) -> bool {
+    pub(crate) fn mentions(&self, part: &Term) -> bool {
         self.term.mentions(part)
     }
-    pub fn replace(&self, from: &Term, to: &Term) -> Operand {
+    pub(crate) fn replace(&self, from: &Term, to: &Term) -> Operand {
         let binder = self.binder.as_ref().map(|it| it.replace(from, to));
         Operand { term: self.term.replace(from, to), binder, ..self.clone() }
     }
     /// The operand of one process, with `other` as the second process.
-    pub fn at(&self, process: &Term, other: &Term) -> Operand {
+    pub(crate) fn at(&self, process: &Term, other: &Term) -> Operand {
         self.replace(&OWN, process).replace(&OTHER, other)
     }
     /// The operand in the state after a round.
-    pub fn after(&self) -> Operand {
+    pub(crate) fn after(&self) -> Operand {
         Operand { name: format!("new_{}", self.name), ..self.replace(&S, &NEW) }
     }
-    pub fn is_optional(&self) -> bool {
+    pub(crate) fn is_optional(&self) -> bool {
         matches!(self.form, Form::Optional | Form::Borrowed)
     }
     /// Whether it is a `usize` outside of any option.
-    pub fn is_nat(&self) -> bool {
+    pub(crate) fn is_nat(&self) -> bool {
         self.sort == Sort::Nat && self.form == Form::Plain
     }
     /// Whether it is an integer or a phase.
-    pub fn is_numeric(&self) -> bool {
+    pub(crate) fn is_numeric(&self) -> bool {
         matches!(self.sort, Sort::Nat | Sort::Word(_) | Sort::Phase)
     }
     /// Whether it belongs to [`OWN`], and has neither a second process nor the key.
-    pub fn is_own(&self) -> bool {
+    pub(crate) fn is_own(&self) -> bool {
         self.mentions(&OWN) && !self.mentions(&OTHER) && !self.mentions(&K)
     }
     /// Its sort, or that of the set or the map within a B-tree.
-    pub fn contents(&self) -> &Sort {
+    pub(crate) fn contents(&self) -> &Sort {
         self.sort.as_btree().unwrap_or(&self.sort)
     }
     /// Whether it is a set of processes, or a map from them.
-    pub fn has_processes(&self) -> bool {
+    pub(crate) fn has_processes(&self) -> bool {
         matches!(self.contents(), Sort::Set(key) | Sort::Map(key, _) if **key == Sort::Pid)
     }
     /// Whether the two are fields of different variants of one value.
-    pub fn excludes(&self, other: &Operand) -> bool {
+    pub(crate) fn excludes(&self, other: &Operand) -> bool {
         let variants = variant(&self.term).zip(variant(&other.term));
         variants.is_some_and(|(a, b)| a.0 == b.0 && a.1 != b.1)
     }
     /// That it has a value, whose reference [`E`] passes a test.
-    pub fn is_some_and(&self, test: &Term) -> Term {
+    pub(crate) fn is_some_and(&self, test: &Term) -> Term {
         match self.term.node() {
             Some((Node::Payload, [subject, pattern])) => {
                 Node::Matches.of(&[subject, pattern, test])
@@ -115,7 +115,7 @@ impl Operand {
         }
     }
     /// As an `Option<&T>`.
-    pub fn borrowed(&self) -> Term {
+    pub(crate) fn borrowed(&self) -> Term {
         match self.form {
             Form::Plain | Form::Test => some(&self.term.reference()),
             Form::Optional => self.term.get("as_ref"),

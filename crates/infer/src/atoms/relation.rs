@@ -84,7 +84,7 @@ pub(super) struct Test {
 }
 
 impl Test {
-    pub fn and(&self, other: &Test) -> Test {
+    pub(crate) fn and(&self, other: &Test) -> Test {
         Test { term: self.term.and(&other.term), word: format!("{}_and_{}", self.word, other.word) }
     }
 }

@@ -39,7 +39,7 @@ pub(super) enum Keys {
 }
 
 impl Sorts {
-    pub fn of(typed: &Typed, keys: Keys) -> Sorts {
+    pub(crate) fn of(typed: &Typed, keys: Keys) -> Sorts {
         let parameters = typed.source.type_parameters();
         let generics =
             parameters.map(|(_, bounds, sort)| (sort.clone(), bounds.contains("JoinSemilattice")));
@@ -92,7 +92,7 @@ impl Sorts {
 
     /// If atoms take this key apart into a process and another part: the position of the process,
     /// and the sort of the other.
-    pub fn pair<'s>(&self, key: &'s Sort) -> Option<(usize, &'s Sort)> {
+    pub(crate) fn pair<'s>(&self, key: &'s Sort) -> Option<(usize, &'s Sort)> {
         let Sort::Tuple(parts) = key else { return None };
         let pair = match &parts[..] {
             [Sort::Pid, other] => (0, other),
@@ -103,13 +103,13 @@ impl Sorts {
     }
 
     /// The sort of the variable `k`: that of the keys of most collections, apart from processes.
-    pub fn key(&self) -> Option<&Sort> {
+    pub(crate) fn key(&self) -> Option<&Sort> {
         self.key.as_ref()
     }
-    pub fn is_generic(&self, sort: &Sort) -> bool {
+    pub(crate) fn is_generic(&self, sort: &Sort) -> bool {
         self.generics.iter().any(|(generic, _)| generic == sort)
     }
-    pub fn is_copy(&self, sort: &Sort) -> bool {
+    pub(crate) fn is_copy(&self, sort: &Sort) -> bool {
         match sort {
             _ if self.is_generic(sort) => false,
             _ if sort.is_duration() => true,
@@ -120,10 +120,10 @@ impl Sorts {
         }
     }
     /// Whether the algorithm calculates with it.
-    pub fn is_number(&self, sort: &Sort) -> bool {
+    pub(crate) fn is_number(&self, sort: &Sort) -> bool {
         *sort == Sort::Nat || matches!(sort, Sort::Word(_)) && self.numbers.contains(sort)
     }
-    pub fn is_ordered(&self, sort: &Sort) -> bool {
+    pub(crate) fn is_ordered(&self, sort: &Sort) -> bool {
         let is_used = |ordered: &Sort| {
             ordered == sort || matches!(ordered, Sort::Option(content) if **content == *sort)
         };
@@ -136,7 +136,7 @@ impl Sorts {
             _ => false,
         }
     }
-    pub fn inclusion(&self, sort: &Sort) -> Option<Inclusion> {
+    pub(crate) fn inclusion(&self, sort: &Sort) -> Option<Inclusion> {
         match sort.as_btree().unwrap_or(sort) {
             _ if self.is_generic(sort) => {
                 self.generics.contains(&(sort.clone(), true)).then_some(Inclusion::Lattice)

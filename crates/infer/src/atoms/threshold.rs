@@ -35,12 +35,12 @@ pub(super) struct Threshold {
 }
 
 impl Threshold {
-    pub fn is_two(&self) -> bool {
+    pub(crate) fn is_two(&self) -> bool {
         self.factor == 1 && self.rest == (BTreeMap::new(), -1)
     }
 
     /// That enough processes `q` pass a test.
-    pub fn of_processes(&self, test: &term::Term) -> term::Term {
+    pub(crate) fn of_processes(&self, test: &term::Term) -> term::Term {
         if !self.is_complement {
             return self.of_number(over_processes("count", test));
         }
@@ -49,7 +49,7 @@ impl Threshold {
         positive((over_processes("count", &test.negated()), -self.factor), &rest)
     }
     /// That a number is large enough.
-    pub fn of_number(&self, number: term::Term) -> term::Term {
+    pub(crate) fn of_number(&self, number: term::Term) -> term::Term {
         positive((number, self.factor), &self.rest)
     }
 }

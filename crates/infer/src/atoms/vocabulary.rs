@@ -29,7 +29,7 @@ pub(super) struct Vocabulary<'a> {
 }
 
 impl Vocabulary<'_> {
-    pub fn visible_fields(&self) -> impl Iterator<Item = &Field> {
+    pub(crate) fn visible_fields(&self) -> impl Iterator<Item = &Field> {
         self.typed.source.fields.iter().filter(|field| !is_hidden(field.name))
     }
 }

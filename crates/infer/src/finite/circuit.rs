@@ -13,24 +13,24 @@ use std::rc::Rc;
 pub(super) struct Wire(u32);
 
 impl Wire {
-    pub const FALSE: Wire = Wire(0);
-    pub const TRUE: Wire = Wire(1);
+    pub(crate) const FALSE: Wire = Wire(0);
+    pub(crate) const TRUE: Wire = Wire(1);
 
-    pub fn constant(value: bool) -> Wire {
+    pub(crate) fn constant(value: bool) -> Wire {
         Wire(value.into())
     }
-    pub fn node(self) -> usize {
+    pub(crate) fn node(self) -> usize {
         (self.0 >> 1) as usize
     }
-    pub fn is_negated(self) -> bool {
+    pub(crate) fn is_negated(self) -> bool {
         self.0 & 1 == 1
     }
     /// The wire if `positive`, otherwise its negation.
-    pub fn with(self, positive: bool) -> Wire {
+    pub(crate) fn with(self, positive: bool) -> Wire {
         if positive { self } else { !self }
     }
     /// Its value, given those of the nodes.
-    pub fn value(self, nodes: &[bool]) -> bool {
+    pub(crate) fn value(self, nodes: &[bool]) -> bool {
         nodes[self.node()] != self.is_negated()
     }
 }
@@ -73,7 +73,7 @@ pub(super) struct Circuit {
 }
 
 impl Circuit {
-    pub fn new() -> Circuit {
+    pub(crate) fn new() -> Circuit {
         Circuit {
             nodes: vec![None],
             gates: FxHashMap::default(),
@@ -81,17 +81,17 @@ impl Circuit {
             meant: BTreeMap::new(),
         }
     }
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.nodes.len()
     }
-    pub fn operands(&self, node: usize) -> Option<&[Wire]> {
+    pub(crate) fn operands(&self, node: usize) -> Option<&[Wire]> {
         self.nodes[node].as_deref()
     }
-    pub fn input(&mut self) -> Wire {
+    pub(crate) fn input(&mut self) -> Wire {
         self.push(None)
     }
     /// An input with a meaning. Equal ones are shared, except for unknowns.
-    pub fn arithmetic(&mut self, meaning: Meaning) -> Wire {
+    pub(crate) fn arithmetic(&mut self, meaning: Meaning) -> Wire {
         if let Some(known) = self.meant.get(&meaning).filter(|_| meaning != Meaning::Unknown) {
             return *known;
         }
@@ -101,7 +101,7 @@ impl Circuit {
         input
     }
 
-    pub fn meaning(&self, node: usize) -> Option<&Meaning> {
+    pub(crate) fn meaning(&self, node: usize) -> Option<&Meaning> {
         self.meanings.get(&node)
     }
 
@@ -110,7 +110,7 @@ impl Circuit {
         Wire((self.nodes.len() as u32 - 1) << 1)
     }
 
-    pub fn and(&mut self, operands: impl IntoIterator<Item = Wire>) -> Wire {
+    pub(crate) fn and(&mut self, operands: impl IntoIterator<Item = Wire>) -> Wire {
         let mut operands: Vec<Wire> =
             operands.into_iter().filter(|wire| *wire != Wire::TRUE).collect();
         operands.sort_unstable();
@@ -129,22 +129,22 @@ impl Circuit {
             }
         }
     }
-    pub fn or(&mut self, operands: impl IntoIterator<Item = Wire>) -> Wire {
+    pub(crate) fn or(&mut self, operands: impl IntoIterator<Item = Wire>) -> Wire {
         !self.and(operands.into_iter().map(Not::not))
     }
-    pub fn choose(&mut self, condition: Wire, then: Wire, otherwise: Wire) -> Wire {
+    pub(crate) fn choose(&mut self, condition: Wire, then: Wire, otherwise: Wire) -> Wire {
         if then == otherwise {
             return then;
         }
         let cases = [self.and([condition, then]), self.and([!condition, otherwise])];
         self.or(cases)
     }
-    pub fn same(&mut self, a: Wire, b: Wire) -> Wire {
+    pub(crate) fn same(&mut self, a: Wire, b: Wire) -> Wire {
         if a == b { Wire::TRUE } else { self.choose(a, b, !b) }
     }
 
     /// Extends `values`, which are those of the first nodes, to the first `end` nodes.
-    pub fn evaluate(
+    pub(crate) fn evaluate(
         &self,
         values: &mut Vec<bool>,
         end: usize,

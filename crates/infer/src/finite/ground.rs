@@ -49,7 +49,7 @@ impl Value {
         Value::Number(Number::constant(value))
     }
     /// A truth value is 0 or 1. The value must have bounds.
-    pub fn number(&self) -> Number {
+    pub(crate) fn number(&self) -> Number {
         match self {
             Value::Truth(wire) => Number::of_truth(*wire),
             Value::Number(number) => number.clone(),
@@ -108,7 +108,7 @@ struct Quantifier {
 }
 
 impl<'a> Grounder<'a> {
-    pub fn new(open: &'a Open, dimensions: &'a Dimensions, size: Size) -> Self {
+    pub(crate) fn new(open: &'a Open, dimensions: &'a Dimensions, size: Size) -> Self {
         let mut circuit = Circuit::new();
         let mut of_steps = open.atoms.iter().flatten().filter(|atom| atom.before.is_none());
         let has_laws = of_steps.any(|atom| counts_values(&open.terms, atom.after[0]));
@@ -138,7 +138,7 @@ impl<'a> Grounder<'a> {
     }
 
     /// The messages of a history, with numbers up to `margin` beyond their ranges.
-    pub fn messages_of(&self, history: Fun, margin: i64) -> Option<Vec<Vec<i64>>> {
+    pub(crate) fn messages_of(&self, history: Fun, margin: i64) -> Option<Vec<Vec<i64>>> {
         let (_, message) = self.open.symbols.histories.get(&history)?;
         let sorts = &self.open.terms.symbol(history).arguments;
         let parts = self.argument_ranges(history).zip(sorts).skip(LINK);
@@ -154,15 +154,15 @@ impl<'a> Grounder<'a> {
         sorts.map(move |(k, sort)| dimensions.at(Place::Argument(fun, k), *sort, size))
     }
 
-    pub fn bind(&mut self, variable: Var, value: i64) {
+    pub(crate) fn bind(&mut self, variable: Var, value: i64) {
         self.bindings.insert(variable, value);
     }
     /// Frees the values of the subterms so far, and returns their number. Grounding one again gives
     /// the same wires.
-    pub fn forget(&mut self) -> usize {
+    pub(crate) fn forget(&mut self) -> usize {
         std::mem::take(&mut self.known).len()
     }
-    pub fn range(&self, variable: Var) -> Grounded<Range> {
+    pub(crate) fn range(&self, variable: Var) -> Grounded<Range> {
         let sort = self.open.terms.variable_sort(variable);
         if sort.element().is_some() {
             Err(Unsupported)
@@ -170,7 +170,7 @@ impl<'a> Grounder<'a> {
             Ok(self.dimensions.of_variable(variable, sort, self.size))
         }
     }
-    pub fn truth(&mut self, formula: Term) -> Grounded<Wire> {
+    pub(crate) fn truth(&mut self, formula: Term) -> Grounded<Wire> {
         Ok(self.value(formula)?.truth())
     }
     fn number(&mut self, term: Term) -> Grounded<Number> {
@@ -511,7 +511,7 @@ impl<'a> Grounder<'a> {
     }
 
     /// One entry of a table. For a set, the last argument is the element.
-    pub fn entry(&mut self, fun: Fun, key: &[i64]) -> Value {
+    pub(crate) fn entry(&mut self, fun: Fun, key: &[i64]) -> Value {
         if let Some(known) = self.tables.get(&fun).and_then(|table| table.get(key)) {
             return known.clone();
         }

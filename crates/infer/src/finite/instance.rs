@@ -73,7 +73,7 @@ pub(crate) enum Side {
 }
 
 impl Side {
-    pub fn after(round: usize, rounds: usize) -> Side {
+    pub(crate) fn after(round: usize, rounds: usize) -> Side {
         if round + 1 == rounds { Side::Ending } else { Side::Within }
     }
 }
@@ -96,7 +96,7 @@ pub(crate) enum Outcome {
 }
 
 impl Outcome {
-    pub fn follows(&self) -> bool {
+    pub(crate) fn follows(&self) -> bool {
         matches!(self, Outcome::Follows(_))
     }
 }
@@ -137,7 +137,7 @@ impl<'a> Instance<'a> {
     ///
     /// # Errors
     /// If it is too large: the work that was wasted, in propagations.
-    pub fn new(
+    pub(crate) fn new(
         open: &'a Open,
         dimensions: &'a Dimensions,
         layout: &'a Layout,
@@ -228,12 +228,12 @@ impl<'a> Instance<'a> {
     }
 
     /// The size of its circuit, which its memory is proportional to.
-    pub fn nodes(&self) -> usize {
+    pub(crate) fn nodes(&self) -> usize {
         self.grounder.circuit.len()
     }
 
     /// The work so far, in propagations.
-    pub fn work(&self) -> u64 {
+    pub(crate) fn work(&self) -> u64 {
         self.work
             + self.solvers.values().map(Sat::propagations).sum::<u64>()
             + self.smt.as_ref().map_or(0, |smt| propagations(smt.work()))
@@ -241,7 +241,7 @@ impl<'a> Instance<'a> {
 
     /// Whether the answer to `question` is yes at a stage where the `assumed` clauses hold at
     /// `side`.
-    pub fn ask(
+    pub(crate) fn ask(
         &mut self,
         stage: Stage,
         assumed: &[&[Literal]],
@@ -264,13 +264,13 @@ impl<'a> Instance<'a> {
         if is_decided { Outcome::Follows(needed.into_iter().collect()) } else { Outcome::Unknown }
     }
 
-    pub fn has_initial_state(&mut self) -> bool {
+    pub(crate) fn has_initial_state(&mut self) -> bool {
         let wires = self.hypotheses(Stage::Initial);
         wires.is_ok_and(|wires| matches!(self.solve(Stage::Initial, &wires), Answer::Satisfiable))
     }
 
     /// Whether `formula` can hold in an initial state.
-    pub fn admits(&mut self, formula: Term) -> bool {
+    pub(crate) fn admits(&mut self, formula: Term) -> bool {
         let wires = self
             .hypotheses(Stage::Initial)
             .and_then(|given| Ok([given, vec![self.grounder.truth(formula)?]].concat()));
@@ -278,7 +278,7 @@ impl<'a> Instance<'a> {
     }
 
     /// Whether a clause can hold before the first round of a phase.
-    pub fn allows(&mut self, literals: &[Literal]) -> bool {
+    pub(crate) fn allows(&mut self, literals: &[Literal]) -> bool {
         let clause = self.clause(literals, Side::Before);
         self.hypotheses(Stage::Before(0)).is_ok_and(|mut wires| {
             wires.push(clause);
@@ -287,7 +287,7 @@ impl<'a> Instance<'a> {
     }
 
     /// The rows of one side of the last counterexample, without repetitions.
-    pub fn rows(&mut self, side: Side) -> Vec<Row> {
+    pub(crate) fn rows(&mut self, side: Side) -> Vec<Row> {
         self.evaluate(self.ends[side as usize]);
         let nodes = &self.model.1;
         let is_sent = |point: &Point, round| {

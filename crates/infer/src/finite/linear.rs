@@ -10,11 +10,11 @@ use super::number::Number;
 use std::collections::BTreeMap;
 
 impl Linear {
-    pub fn constant(constant: i64) -> Linear {
+    pub(crate) fn constant(constant: i64) -> Linear {
         Linear { factors: BTreeMap::new(), constant }
     }
 
-    pub fn unknown(circuit: &mut Circuit) -> Linear {
+    pub(crate) fn unknown(circuit: &mut Circuit) -> Linear {
         Linear::variable(circuit, Meaning::Unknown)
     }
 
@@ -22,13 +22,13 @@ impl Linear {
         Linear { factors: [(circuit.arithmetic(meaning).node(), 1)].into(), constant: 0 }
     }
 
-    pub fn of(circuit: &mut Circuit, number: &Number) -> Linear {
+    pub(crate) fn of(circuit: &mut Circuit, number: &Number) -> Linear {
         number.values().fold(Linear::default(), |lower, value| {
             Linear::choose(circuit, number.at_least(value), Linear::constant(value), lower)
         })
     }
 
-    pub fn choose(
+    pub(crate) fn choose(
         circuit: &mut Circuit,
         condition: Wire,
         then: Linear,
@@ -41,7 +41,7 @@ impl Linear {
         }
     }
 
-    pub fn plus(mut self, factor: i64, other: &Linear) -> Linear {
+    pub(crate) fn plus(mut self, factor: i64, other: &Linear) -> Linear {
         let add = |own: &mut i64, more: i64| *own = own.saturating_add(more.saturating_mul(factor));
         add(&mut self.constant, other.constant);
         for (variable, more) in &other.factors {
@@ -51,7 +51,7 @@ impl Linear {
         self
     }
 
-    pub fn at_most(self, circuit: &mut Circuit, other: &Linear) -> Wire {
+    pub(crate) fn at_most(self, circuit: &mut Circuit, other: &Linear) -> Wire {
         let difference = self.plus(-1, other);
         if difference.factors.is_empty() {
             return Wire::constant(difference.constant <= 0);

@@ -15,11 +15,11 @@ use std::rc::Rc;
 pub(super) struct Number(Rc<[(i64, Wire)]>);
 
 impl Number {
-    pub fn constant(value: i64) -> Number {
+    pub(crate) fn constant(value: i64) -> Number {
         Number(Rc::new([(value, Wire::TRUE)]))
     }
     /// A number of its own inputs. Each wire implies the one before it by construction.
-    pub fn unknown(circuit: &mut Circuit, range: RangeInclusive<i64>) -> Number {
+    pub(crate) fn unknown(circuit: &mut Circuit, range: RangeInclusive<i64>) -> Number {
         let mut steps = vec![(*range.start(), Wire::TRUE)];
         for value in range.skip(1) {
             let (below, input) = (steps[steps.len() - 1].1, circuit.input());
@@ -28,7 +28,7 @@ impl Number {
         Number(steps.into())
     }
     /// 1 if the wire is true, otherwise 0.
-    pub fn of_truth(wire: Wire) -> Number {
+    pub(crate) fn of_truth(wire: Wire) -> Number {
         Number::from_steps([(0, Wire::TRUE), (1, wire)])
     }
     /// Drops the values that the wires exclude.
@@ -41,39 +41,39 @@ impl Number {
         Number(kept.into())
     }
 
-    pub fn values(&self) -> impl ExactSizeIterator<Item = i64> + '_ {
+    pub(crate) fn values(&self) -> impl ExactSizeIterator<Item = i64> + '_ {
         self.0.iter().map(|(value, _)| *value)
     }
-    pub fn as_constant(&self) -> Option<i64> {
+    pub(crate) fn as_constant(&self) -> Option<i64> {
         if let [(value, _)] = self.0[..] { Some(value) } else { None }
     }
     /// How many nodes of the circuit its value depends on.
-    pub fn end(&self) -> usize {
+    pub(crate) fn end(&self) -> usize {
         self.0.iter().map(|(_, wire)| wire.node() + 1).max().unwrap_or(0)
     }
     /// Its value, given those of the nodes.
-    pub fn value(&self, nodes: &[bool]) -> i64 {
+    pub(crate) fn value(&self, nodes: &[bool]) -> i64 {
         self.0.iter().rfind(|(_, wire)| wire.value(nodes)).map_or(self.0[0].0, |(value, _)| *value)
     }
-    pub fn at_least(&self, bound: i64) -> Wire {
+    pub(crate) fn at_least(&self, bound: i64) -> Wire {
         self.0.iter().find(|(value, _)| *value >= bound).map_or(Wire::FALSE, |(_, wire)| *wire)
     }
     /// Two wires that are both true exactly if it has this value.
-    pub fn bounds(&self, value: i64) -> [Wire; 2] {
+    pub(crate) fn bounds(&self, value: i64) -> [Wire; 2] {
         [self.at_least(value), !self.at_least(value.saturating_add(1))]
     }
 
-    pub fn at_most(&self, circuit: &mut Circuit, other: &Number) -> Wire {
+    pub(crate) fn at_most(&self, circuit: &mut Circuit, other: &Number) -> Wire {
         let step = |&(value, wire): &(i64, Wire)| circuit.or([!wire, other.at_least(value)]);
         let steps = Vec::from_iter(self.0.iter().map(step));
         circuit.and(steps)
     }
-    pub fn equals(&self, circuit: &mut Circuit, other: &Number) -> Wire {
+    pub(crate) fn equals(&self, circuit: &mut Circuit, other: &Number) -> Wire {
         let both = [self.at_most(circuit, other), other.at_most(circuit, self)];
         circuit.and(both)
     }
 
-    pub fn plus(&self, circuit: &mut Circuit, other: &Number) -> Number {
+    pub(crate) fn plus(&self, circuit: &mut Circuit, other: &Number) -> Number {
         let mut ways: BTreeMap<i64, Vec<Wire>> = BTreeMap::new();
         for &(a, at_least_a) in self.0.iter() {
             for &(b, at_least_b) in other.0.iter() {
@@ -91,7 +91,7 @@ impl Number {
         }
         Number::from_steps(steps.into_iter().rev())
     }
-    pub fn times(&self, factor: i64) -> Number {
+    pub(crate) fn times(&self, factor: i64) -> Number {
         let scaled = |value: i64| value.saturating_mul(factor);
         match factor {
             0 => Number::constant(0),
@@ -102,7 +102,7 @@ impl Number {
         }
     }
     /// The number of the case whose condition holds. Exactly one does.
-    pub fn select(circuit: &mut Circuit, cases: &[(Wire, Number)]) -> Number {
+    pub(crate) fn select(circuit: &mut Circuit, cases: &[(Wire, Number)]) -> Number {
         let values: BTreeSet<i64> = cases.iter().flat_map(|(_, number)| number.values()).collect();
         let step = |value: i64| {
             let wires = cases.iter().map(|(case, number)| (*case, number.at_least(value)));

@@ -56,7 +56,7 @@ pub(crate) struct Dimension {
 
 impl Dimension {
     /// Two timers can run in step without ever meeting in the program, and so can two counters.
-    pub fn is_akin(self, other: Dimension) -> bool {
+    pub(crate) fn is_akin(self, other: Dimension) -> bool {
         self == other
             || self.is_calculated
                 && other.is_calculated
@@ -92,7 +92,7 @@ pub(crate) struct Dimensions {
 }
 
 impl Dimensions {
-    pub fn of(open: &Open) -> Dimensions {
+    pub(crate) fn of(open: &Open) -> Dimensions {
         let mut formulas = BTreeSet::from_iter(open.initial.iter().copied());
         formulas.extend(open.rounds.iter().flat_map(|round| &round.through));
         for condition in open.goals.iter().map(|goal| &goal.condition) {
@@ -162,7 +162,7 @@ impl Dimensions {
 
     /// Numbers with large constants have no bounds, counters of all dimensions are comparable, and
     /// the range of a value does not depend on n.
-    pub fn widened(mut self) -> Dimensions {
+    pub(crate) fn widened(mut self) -> Dimensions {
         // A window of 3 can only move where numbers go beyond 3.
         let counts = self.classes.of(Place::Count);
         let mut small = self.constants.clone();
@@ -179,17 +179,17 @@ impl Dimensions {
     }
 
     /// Whether it computes a deadline or the end of a window. The second one needs a wide range.
-    pub fn has_offsets(&self) -> bool {
+    pub(crate) fn has_offsets(&self) -> bool {
         let counts = self.classes.of(Place::Count);
         self.shifted.iter().any(|class| *class != counts && !self.is_large(*class))
     }
 
-    pub fn has_large_constants(&self) -> bool {
+    pub(crate) fn has_large_constants(&self) -> bool {
         self.constants.keys().any(|class| self.is_large(*class))
     }
 
     /// Whether a small system lacks most steps, because keys or messages have large constants.
-    pub fn has_large_keys(&self) -> bool {
+    pub(crate) fn has_large_keys(&self) -> bool {
         self.constants.iter().any(|(class, it)| *it > MAX_NUMERAL && self.classes.is_key(*class))
     }
 
@@ -205,7 +205,12 @@ impl Dimensions {
     }
 
     /// The dimension of the number, or the part of a message, that a formula equates with `marker`.
-    pub fn compared_with(&self, terms: &Terms, formula: Term, marker: i64) -> Option<Dimension> {
+    pub(crate) fn compared_with(
+        &self,
+        terms: &Terms,
+        formula: Term,
+        marker: i64,
+    ) -> Option<Dimension> {
         let all = subterms(terms, &[formula]);
         let number = all.iter().find_map(|term| match *terms.node(*term) {
             TermNode::Eq(a, b) if numerals(terms, b) == [marker] => Some(a),
@@ -239,14 +244,14 @@ impl Dimensions {
         self.is_wide
     }
 
-    pub fn has_keys(&self) -> bool {
+    pub(crate) fn has_keys(&self) -> bool {
         self.has_keys
     }
 
     /// Whether an atom compares only numbers of one dimension, and values by their order only if
     /// the algorithm orders or adds them. This also keeps a type parameter apart from the type that
     /// it was instantiated with; `is_generic` says that the atom may have one.
-    pub fn admit(&self, terms: &Terms, atom: Term, is_generic: bool) -> bool {
+    pub(crate) fn admit(&self, terms: &Terms, atom: Term, is_generic: bool) -> bool {
         subterms(terms, &[atom]).into_iter().all(|term| match *terms.node(term) {
             TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b)
                 if terms.sort(a).is_number() =>
@@ -278,7 +283,7 @@ impl Dimensions {
     }
 
     /// The dimension of the numbers that a formula compares a variable with, or looks it up among.
-    pub fn of_key(&self, terms: &Terms, formula: Term, key: Var) -> Option<Place> {
+    pub(crate) fn of_key(&self, terms: &Terms, formula: Term, key: Var) -> Option<Place> {
         let is_key = |term: Term| matches!(terms.node(term), TermNode::Var(own) if *own == key);
         subterms(terms, &[formula]).into_iter().find_map(|term| match *terms.node(term) {
             TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) => {

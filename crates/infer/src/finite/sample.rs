@@ -33,7 +33,7 @@ impl Walker {
 
     /// Makes a random initial state the last assignment of `instance`. Returns whether there is
     /// one.
-    pub fn start(&mut self, instance: &mut Instance<'_>) -> bool {
+    pub(crate) fn start(&mut self, instance: &mut Instance<'_>) -> bool {
         let open = instance.open;
         let is_fixed =
             |fun: Fun| open.terms.symbol(fun).role == Role::Given && !is_choice(instance, fun);
@@ -44,7 +44,12 @@ impl Walker {
     /// Takes `round` from the state of the last assignment: an initial one if `is_first`, otherwise
     /// the one after its round. Returns whether the round is possible within the ranges of the
     /// numbers.
-    pub fn step(&mut self, instance: &mut Instance<'_>, round: usize, is_first: bool) -> bool {
+    pub(crate) fn step(
+        &mut self,
+        instance: &mut Instance<'_>,
+        round: usize,
+        is_first: bool,
+    ) -> bool {
         let state = state(instance, round, is_first);
         let wishes = self.wishes(instance, &|fun| is_choice(instance, fun));
         satisfy(instance, Stage::Through(round), state, wishes)

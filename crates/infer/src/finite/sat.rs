@@ -39,7 +39,7 @@ pub(super) struct Sat {
 }
 
 impl Sat {
-    pub fn new() -> Sat {
+    pub(crate) fn new() -> Sat {
         let options = SolverOpts { min_learnts_lim: 4000, ..SolverOpts::default() };
         let mut solver = Solver::new(options, Conflicts::default());
         let never = solver.new_var_default();
@@ -48,11 +48,11 @@ impl Sat {
     }
 
     /// The work so far, which does not depend on the machine.
-    pub fn propagations(&self) -> u64 {
+    pub(crate) fn propagations(&self) -> u64 {
         self.solver.num_propagations()
     }
 
-    pub fn solve(&mut self, circuit: &Circuit, assumptions: &[Wire]) -> Answer {
+    pub(crate) fn solve(&mut self, circuit: &Circuit, assumptions: &[Wire]) -> Answer {
         self.variables.resize(circuit.len(), None);
         let literals: Vec<Lit> =
             assumptions.iter().map(|wire| self.encode(circuit, *wire)).collect();
@@ -69,7 +69,7 @@ impl Sat {
 
     /// The value of an input in the last satisfying assignment. One that no question depends on is
     /// false.
-    pub fn input(&self, node: usize) -> bool {
+    pub(crate) fn input(&self, node: usize) -> bool {
         let Some(Some(variable)) = self.variables.get(node) else { return false };
         self.solver.value_var(*variable) == lbool::TRUE
     }

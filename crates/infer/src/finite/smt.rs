@@ -23,7 +23,7 @@ pub(super) struct Smt {
 }
 
 impl Smt {
-    pub fn start(choice: &Choice) -> Option<Smt> {
+    pub(crate) fn start(choice: &Choice) -> Option<Smt> {
         let options = Options { limit: LIMIT, cores: true, ..Options::default() };
         let mut solver = Solver::start(choice, &options).ok()?;
         solver.send("(declare-fun n0 () Bool)(assert (not n0))");
@@ -31,12 +31,12 @@ impl Smt {
         Some(Smt { meter: solver.effort().meter(), solver, inputs: BTreeMap::new() })
     }
 
-    pub fn work(&self) -> Duration {
+    pub(crate) fn work(&self) -> Duration {
         self.meter.work()
     }
 
     /// `None` if the solver has failed.
-    pub fn solve(&mut self, circuit: &Circuit, assumptions: &[Wire]) -> Option<Answer> {
+    pub(crate) fn solve(&mut self, circuit: &Circuit, assumptions: &[Wire]) -> Option<Answer> {
         self.meter.add(QUESTION_WORK);
         self.solver.pop();
         self.solver.push();
@@ -67,7 +67,7 @@ impl Smt {
     }
 
     /// The value of an input in the last model, given those of the earlier nodes.
-    pub fn input(&self, circuit: &Circuit, node: usize, nodes: &[bool]) -> bool {
+    pub(crate) fn input(&self, circuit: &Circuit, node: usize, nodes: &[bool]) -> bool {
         self.value(circuit, node, nodes) != 0
     }
 

@@ -23,7 +23,7 @@ pub(super) struct Body {
 
 impl Body {
     /// Puts it in the place of [`BODY`] in one call, or in nested ones.
-    pub fn wrap(&mut self, calls: &Term) {
+    pub(crate) fn wrap(&mut self, calls: &Term) {
         let inner = calls.parts().last().and_then(|closure| closure.parts().last());
         let inner = inner.expect("a wrapper ends with a closure");
         if *inner != BODY {
@@ -31,12 +31,12 @@ impl Body {
         }
         self.wrappers.insert(0, calls.replace(inner, &BODY));
     }
-    pub fn rename(&mut self, variable: &Term, name: &Term) {
+    pub(crate) fn rename(&mut self, variable: &Term, name: &Term) {
         let terms = self.wrappers.iter_mut().chain(&mut self.premises).chain(&mut self.conclusions);
         terms.for_each(|term| *term = term.replace(variable, name));
     }
 
-    pub fn whole(&self) -> Term {
+    pub(crate) fn whole(&self) -> Term {
         self.inside(0)
     }
     fn inside(&self, depth: usize) -> Term {

@@ -10,7 +10,7 @@ const MAX_CLAUSES: usize = 32;
 
 impl Search<'_> {
     /// No item follows from the others. `None` if `go_on` has ended the work.
-    pub fn inductive(&mut self, go_on: &dyn Fn(&Self) -> bool) -> Option<BTreeSet<Item>> {
+    pub(crate) fn inductive(&mut self, go_on: &dyn Fn(&Self) -> bool) -> Option<BTreeSet<Item>> {
         self.use_level(self.level);
         let mut clauses: Vec<ClauseId> = (0..self.clauses.len()).collect();
         clauses.retain(|clause| !self.counts(*clause));

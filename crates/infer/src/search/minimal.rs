@@ -36,17 +36,17 @@ impl Search<'_> {
     }
 
     /// The items in the proofs of these conditions.
-    pub fn items(&self, conditions: &[usize]) -> BTreeSet<Item> {
+    pub(crate) fn items(&self, conditions: &[usize]) -> BTreeSet<Item> {
         self.needed(conditions).1
     }
 
     /// The dearest of the clauses from which a condition follows directly.
-    pub fn dearest_support(&self, condition: usize) -> Option<ClauseId> {
+    pub(crate) fn dearest_support(&self, condition: usize) -> Option<ClauseId> {
         self.support(Goal::Condition(condition)).into_iter().max_by_key(|clause| self.cost(*clause))
     }
 
     /// Removes clauses from the proofs of these conditions. `go_on` is asked before each attempt.
-    pub fn minimize(&mut self, conditions: &[usize], go_on: &dyn Fn(&Self) -> bool) {
+    pub(crate) fn minimize(&mut self, conditions: &[usize], go_on: &dyn Fn(&Self) -> bool) {
         let items = self.items(conditions);
         let mut clauses: Vec<ClauseId> =
             items.iter().map(|(_, clause)| *clause).collect::<BTreeSet<_>>().into_iter().collect();

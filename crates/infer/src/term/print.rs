@@ -61,7 +61,7 @@ impl fmt::Display for Term {
 
 impl Term {
     /// The text as an operand of an operator of this strength.
-    pub fn within(&self, strength: u8) -> String {
+    pub(crate) fn within(&self, strength: u8) -> String {
         let own = match self.node().map(|(node, _)| node) {
             Some(Node::Op(op)) => op.strength(),
             Some(Node::Not | Node::Reference | Node::Dereference) => PREFIX,
@@ -72,7 +72,7 @@ impl Term {
     }
 
     /// The text of a quantifier up to its [`BODY`].
-    pub fn opening(&self) -> String {
+    pub(crate) fn opening(&self) -> String {
         let mut text = self.replace(&BODY, &path("")).to_string();
         text.pop();
         text

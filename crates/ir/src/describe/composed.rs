@@ -31,7 +31,7 @@ impl Contained {
 }
 
 /// Describes the components of a compiled algorithm.
-pub struct Collector {
+pub(crate) struct Collector {
     pub declarations: Declarations,
     pub contained: Contained,
     pub error: Option<DescribeError>,
@@ -39,7 +39,7 @@ pub struct Collector {
 
 impl Collector {
     /// The outer algorithm. It gets the surroundings of those inside it, besides its `own`.
-    pub fn assemble(mut self, texts: Texts, own: &str) -> Result<Algorithm, DescribeError> {
+    pub(crate) fn assemble(mut self, texts: Texts, own: &str) -> Result<Algorithm, DescribeError> {
         let inner = self.contained.components.iter_mut().chain(&mut self.contained.called);
         let mut surroundings = BTreeSet::from_iter(inner.flat_map(Algorithm::take_surroundings));
         surroundings.extend(own.lines().map(String::from));
@@ -73,7 +73,7 @@ impl ComponentVisitor for Collector {
 }
 
 /// Adds a stub for each direct call. Returns the code that replaces them.
-pub fn add_stubs(
+pub(crate) fn add_stubs(
     algorithm: &mut Algorithm,
     called: &[Algorithm],
 ) -> Result<Vec<Function>, DescribeError> {
@@ -92,7 +92,7 @@ pub fn add_stubs(
 }
 
 /// Replaces the stubs and the placeholders of components.
-pub fn complete(
+pub(crate) fn complete(
     algorithm: &mut Algorithm,
     components: &[Component],
     imports: Vec<Function>,

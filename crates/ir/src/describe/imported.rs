@@ -17,7 +17,7 @@ const KNOWN_ENUMS: [&str; 6] = ["Bound", "Faults", "Option", "Ordering", "Progre
 
 /// Gives each bare variant its enum, turns the calls of `std::cmp::{min, max}` into methods, and
 /// selects the functions of std's `Duration`.
-pub fn qualify(algorithm: &mut Algorithm) -> Result<(), DescribeError> {
+pub(crate) fn qualify(algorithm: &mut Algorithm) -> Result<(), DescribeError> {
     let types = Types {
         by_name: names::types(algorithm)?
             .into_iter()

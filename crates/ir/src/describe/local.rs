@@ -10,7 +10,7 @@ use heardof_model::ir::Algorithm;
 use heardof_model::ir::local::LOCAL;
 
 /// Adds the offered types and those inside them, in the order of their names.
-pub fn offer(algorithm: &mut Algorithm, offered: &[Sort]) -> Result<(), DescribeError> {
+pub(crate) fn offer(algorithm: &mut Algorithm, offered: &[Sort]) -> Result<(), DescribeError> {
     if offered.is_empty() {
         return Ok(());
     }
@@ -28,7 +28,7 @@ pub fn offer(algorithm: &mut Algorithm, offered: &[Sort]) -> Result<(), Describe
 }
 
 /// Removes the local types that occur in the type of no expression.
-pub fn keep_used(algorithm: &mut Algorithm) -> Result<(), DescribeError> {
+pub(crate) fn keep_used(algorithm: &mut Algorithm) -> Result<(), DescribeError> {
     if algorithm.local_types().next().is_none() {
         return Ok(());
     }

@@ -39,7 +39,7 @@ fn note_methods(function: &Function, names: &mut BTreeSet<String>) {
 
 /// Gives the algorithm its pool, with the members that it may call. Returns the names of the
 /// functions that came with these.
-pub fn add(
+pub(crate) fn add(
     algorithm: &mut Algorithm,
     mut reader: TextReader,
     declarations: &Declarations,
@@ -78,7 +78,7 @@ fn passage(member: &Member) -> Option<Passage> {
 
 /// Writes out the default of each field that is a sequence. Inference gives an array the type of a
 /// `Vec`, and the sort has its length.
-pub fn spell_out_sequences(algorithm: &mut Algorithm) -> Result<(), DescribeError> {
+pub(crate) fn spell_out_sequences(algorithm: &mut Algorithm) -> Result<(), DescribeError> {
     fn default_of(sort: &Sort, at: Pos) -> Expr {
         let node = match (sort, sort.as_sequence(), sort.array_len()) {
             (_, Some(element), Some(len)) => ExprNode::Call(
@@ -116,7 +116,7 @@ pub fn spell_out_sequences(algorithm: &mut Algorithm) -> Result<(), DescribeErro
 }
 
 /// The names of the user's functions that `e` itself calls.
-pub fn called(resolution: &Resolution<'_>, e: &Expr) -> Vec<String> {
+pub(crate) fn called(resolution: &Resolution<'_>, e: &Expr) -> Vec<String> {
     fn defaults(ty: &Ty) -> Vec<String> {
         match ty {
             _ if let Some(name) = ty.users_name() => vec![format!("{name}::{DEFAULT}")],
@@ -132,7 +132,10 @@ pub fn called(resolution: &Resolution<'_>, e: &Expr) -> Vec<String> {
 }
 
 /// Removes the `offered` functions that nothing else calls.
-pub fn keep_called(algorithm: &mut Algorithm, offered: &[String]) -> Result<(), DescribeError> {
+pub(crate) fn keep_called(
+    algorithm: &mut Algorithm,
+    offered: &[String],
+) -> Result<(), DescribeError> {
     if offered.is_empty() {
         return Ok(());
     }
@@ -153,7 +156,7 @@ pub fn keep_called(algorithm: &mut Algorithm, offered: &[String]) -> Result<(), 
 
 /// Removes the notes about hidden methods from the pool. Returns the names of the problems' methods
 /// that an inherent function hides.
-pub fn take_hidden(algorithm: &mut Algorithm) -> Vec<String> {
+pub(crate) fn take_hidden(algorithm: &mut Algorithm) -> Vec<String> {
     let own = format!("{}::", algorithm.type_name);
     let name = |function: &Function| {
         function.name.strip_prefix(HIDING).or(function.name.strip_prefix(&own)).map(str::to_string)
@@ -176,7 +179,7 @@ fn without_default<'a>(algorithm: &Algorithm, callee: &'a str) -> Option<&'a str
 }
 
 /// The defaults that the algorithm needs and does not have.
-pub fn missing_defaults(algorithm: &Algorithm) -> Result<Vec<MissingMember>, DescribeError> {
+pub(crate) fn missing_defaults(algorithm: &Algorithm) -> Result<Vec<MissingMember>, DescribeError> {
     let resolution = sorts::resolve(algorithm).map_err(DescribeError::Sort)?;
     let mut callees = vec![];
     for body in algorithm.all_functions().filter_map(|function| function.body.as_ref().ok()) {
@@ -189,7 +192,7 @@ pub fn missing_defaults(algorithm: &Algorithm) -> Result<Vec<MissingMember>, Des
 
 /// Refuses a default that has no text, and a call that rustc and the tools may resolve to different
 /// methods of one name.
-pub fn check(
+pub(crate) fn check(
     algorithm: &Algorithm,
     resolution: &Resolution<'_>,
     hidden: &[String],

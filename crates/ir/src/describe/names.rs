@@ -10,19 +10,19 @@ use heardof_model::ir::{Algorithm, Boundary, Function, Pos, Round, SpecKind, Spe
 use std::collections::BTreeMap;
 
 /// The first of these faults in an algorithm.
-pub fn check(algorithm: &Algorithm) -> Result<(), DescribeError> {
+pub(crate) fn check(algorithm: &Algorithm) -> Result<(), DescribeError> {
     types(algorithm)?;
     rounds(&algorithm.rounds)?;
     algorithm.specs.iter().try_for_each(|spec| mark(algorithm, spec))
 }
 
 /// Where the body of a function begins.
-pub fn place(f: &Function) -> Pos {
+pub(crate) fn place(f: &Function) -> Pos {
     f.body.as_ref().map_or(Pos::default(), |body| body.at)
 }
 
 /// The function without the places of its parts.
-pub fn anywhere(f: &Function) -> Function {
+pub(crate) fn anywhere(f: &Function) -> Function {
     let mut f = f.clone();
     if let Ok(body) = &mut f.body {
         body.walk_mut(&mut |e| e.at = Pos::default());
@@ -32,7 +32,7 @@ pub fn anywhere(f: &Function) -> Function {
 
 /// Removes the places from the functions of `heardof::signatures` and `heardof::roles`, because
 /// they are not in the user's file.
-pub fn unplace_library(algorithm: &mut Algorithm) {
+pub(crate) fn unplace_library(algorithm: &mut Algorithm) {
     let Algorithm { functions, rounds, state, parameters, .. } = algorithm;
     for function in functions {
         if heardof_model::signatures::is_library(
@@ -46,17 +46,17 @@ pub fn unplace_library(algorithm: &mut Algorithm) {
 }
 
 /// An error at a function.
-pub fn error(function: &Function, message: String) -> DescribeError {
+pub(crate) fn error(function: &Function, message: String) -> DescribeError {
     error_at(&function.name, place(function), message)
 }
 
 /// An error at a place in a function.
-pub fn error_at(function: &str, at: Pos, message: String) -> DescribeError {
+pub(crate) fn error_at(function: &str, at: Pos, message: String) -> DescribeError {
     DescribeError::Sort(SortError { function: function.to_string(), at, message })
 }
 
 /// The structs and enums of an algorithm, by their names.
-pub fn types(algorithm: &Algorithm) -> Result<BTreeMap<&str, &Sort>, DescribeError> {
+pub(crate) fn types(algorithm: &Algorithm) -> Result<BTreeMap<&str, &Sort>, DescribeError> {
     let mut pending = algorithm.declared_sorts();
     let mut known: BTreeMap<&str, &Sort> = BTreeMap::new();
     while let Some(sort) = pending.pop() {

@@ -13,19 +13,19 @@ const MAX_FUNCTIONS: usize = 2000;
 /// How long a chain of calls among them may be. The tools follow calls by recursion.
 const MAX_CALL_DEPTH: usize = 64;
 
-pub struct TextReader {
+pub(crate) struct TextReader {
     of: String,
     pub functions: Vec<Function>,
     seen: BTreeSet<Cow<'static, str>>,
 }
 
 impl TextReader {
-    pub fn new(of: String) -> TextReader {
+    pub(crate) fn new(of: String) -> TextReader {
         TextReader { of, functions: vec![], seen: BTreeSet::new() }
     }
 
     /// The functions of `source`; its helpers go to the common pool, each once.
-    pub fn read(&mut self, source: &Passage) -> Result<Vec<Function>, DescribeError> {
+    pub(crate) fn read(&mut self, source: &Passage) -> Result<Vec<Function>, DescribeError> {
         for helper in &source.helpers {
             if self.seen.insert(helper.clone()) {
                 let functions = self.parse(helper)?;
@@ -41,7 +41,7 @@ impl TextReader {
 
     /// Puts functions into the common pool, each once. A call names a function and nothing else, so
     /// one name has one meaning.
-    pub fn add(&mut self, functions: Vec<Function>) -> Result<(), DescribeError> {
+    pub(crate) fn add(&mut self, functions: Vec<Function>) -> Result<(), DescribeError> {
         for f in functions {
             match self.functions.iter().find(|known| known.name == f.name) {
                 None if self.functions.len() == MAX_FUNCTIONS => {
@@ -69,11 +69,11 @@ impl TextReader {
 }
 
 /// The names of the functions that an expression itself calls.
-pub type Calls<'c> = &'c dyn Fn(&Expr) -> Vec<String>;
+pub(crate) type Calls<'c> = &'c dyn Fn(&Expr) -> Vec<String>;
 
 /// What an expression calls, as far as its text shows: the name of a method may be that of a
 /// built-in operation.
-pub fn by_name(e: &Expr) -> Vec<String> {
+pub(crate) fn by_name(e: &Expr) -> Vec<String> {
     let is_built_in = |name: &str| {
         Builtin::ALL.iter().any(|op| op.name() == name)
             || Derived::ALL.iter().any(|op| op.name() == name)
@@ -86,7 +86,11 @@ pub fn by_name(e: &Expr) -> Vec<String> {
 }
 
 /// The functions of the pool that `f` calls.
-pub fn callees<'a>(f: &Function, pool: &'a [Function], calls: Calls<'_>) -> Vec<&'a Function> {
+pub(crate) fn callees<'a>(
+    f: &Function,
+    pool: &'a [Function],
+    calls: Calls<'_>,
+) -> Vec<&'a Function> {
     let mut names = BTreeSet::new();
     if let Ok(body) = &f.body {
         body.walk(&mut |e| names.extend(calls(e)));
@@ -96,7 +100,7 @@ pub fn callees<'a>(f: &Function, pool: &'a [Function], calls: Calls<'_>) -> Vec<
 
 /// Refuses recursion: the interpreter would not return, and the logic has no meaning for it. The
 /// attributes see one item at a time and so only the recursion within it.
-pub fn no_cycles(pool: &[Function], calls: Calls<'_>) -> Result<(), DescribeError> {
+pub(crate) fn no_cycles(pool: &[Function], calls: Calls<'_>) -> Result<(), DescribeError> {
     /// The length of the longest chain of calls from `f`, which the functions of `path` lead to.
     /// `done` has the lengths known so far.
     fn follow<'a>(

@@ -14,7 +14,10 @@ use heardof_model::ir::{Algorithm, Expr, ExprNode, Pos};
 
 /// Refuses the first call that passes a mutable reference to a parameter whose written type is not
 /// a reference.
-pub fn check(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Result<(), DescribeError> {
+pub(crate) fn check(
+    algorithm: &Algorithm,
+    resolution: &Resolution<'_>,
+) -> Result<(), DescribeError> {
     for function in algorithm.all_functions() {
         let Ok(body) = &function.body else { continue };
         let mut first = None;

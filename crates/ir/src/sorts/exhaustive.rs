@@ -14,7 +14,7 @@ use heardof_model::ir::Pat;
 const STEPS: usize = 100_000;
 
 /// A value of this sort that fits none of the patterns.
-pub fn left_out(patterns: &[&Pat], sort: &Sort) -> Option<String> {
+pub(crate) fn left_out(patterns: &[&Pat], sort: &Sort) -> Option<String> {
     let rows = patterns.iter().map(|p| vec![*p]).collect();
     missing(rows, &[sort], &mut 0)?.pop()
 }

@@ -44,7 +44,7 @@ pub enum DigestError {
 }
 
 /// A frozen state, which computes its digest in another thread.
-pub type DigestJob = Box<dyn FnOnce() -> Result<Digest, DigestError> + Send + Sync>;
+pub(crate) type DigestJob = Box<dyn FnOnce() -> Result<Digest, DigestError> + Send + Sync>;
 
 /// What a state on disk offers for comparison.
 #[derive(Clone, Debug)]

@@ -31,7 +31,7 @@ pub(super) const PHASE: u64 =
 /// A bit mask of the rounds of a phase after which a process must store its state: in the second it
 /// may adopt a proposal. Changes in the other rounds do not outlast the phase, and no process reads
 /// a decision (`tests/volatile.rs`).
-pub const VOTES: u8 = 0b0010;
+pub(crate) const VOTES: u8 = 0b0010;
 
 /// The durable state of a process in one slot.
 #[derive(Clone, PartialEq, Eq, Debug)]

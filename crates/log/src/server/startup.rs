@@ -47,17 +47,17 @@ pub(super) struct Startup {
 }
 
 impl Startup {
-    pub fn new(me: u16, incarnation: u64, n: usize) -> Startup {
+    pub(crate) fn new(me: u16, incarnation: u64, n: usize) -> Startup {
         Startup { me, incarnation, n, heard: BTreeMap::new(), claim_after: None }
     }
 
     /// Whether another replica has begun the log.
-    pub fn has_begun(&self) -> bool {
+    pub(crate) fn has_begun(&self) -> bool {
         self.heard.values().any(|state| state.applied.is_some())
     }
 
     /// Process `who` has answered.
-    pub fn heard(&mut self, who: u16, state: PeerState) -> Option<Start> {
+    pub(crate) fn heard(&mut self, who: u16, state: PeerState) -> Option<Start> {
         self.heard.insert(who, state);
         let remember =
             || self.heard.values().filter_map(|state| Some((state.applied?, &state.first)));

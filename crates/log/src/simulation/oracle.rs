@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// How often each kind of event has happened in some runs.
-pub type Coverage = BTreeMap<&'static str, u64>;
+pub(crate) type Coverage = BTreeMap<&'static str, u64>;
 
 /// The state of a replica after its last turn.
 #[derive(Clone, Debug, Default)]

@@ -361,7 +361,7 @@ impl World {
 
 /// Runs the simulation of this seed, and panics if something is wrong. With `is_traced` it prints
 /// what happens.
-pub fn run(seed: u64, is_traced: bool) -> Coverage {
+pub(crate) fn run(seed: u64, is_traced: bool) -> Coverage {
     run_among(seed, vec![], Algorithms::Correct, is_traced)
 }
 

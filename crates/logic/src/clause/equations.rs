@@ -9,7 +9,7 @@ use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 
 /// The assumptions after elimination; as many as before.
-pub fn eliminate(terms: &mut Terms, assumptions: &[Term]) -> Vec<Term> {
+pub(crate) fn eliminate(terms: &mut Terms, assumptions: &[Term]) -> Vec<Term> {
     let mut current = assumptions.to_vec();
     for k in 0..current.len() {
         let parts = conjuncts(terms, current[k]);

@@ -6,7 +6,7 @@
 use crate::term::{Term, TermNode, Terms, Var};
 
 /// `formula`, or its negation when not `positive`, with negations only on quantifier-free parts.
-pub fn negation_normal(terms: &mut Terms, formula: Term, positive: bool) -> Term {
+pub(crate) fn negation_normal(terms: &mut Terms, formula: Term, positive: bool) -> Term {
     if !terms.facts(formula).quantified {
         return if positive { formula } else { terms.not(formula) };
     }
@@ -76,7 +76,7 @@ fn find_choice(terms: &Terms, term: Term) -> Option<Term> {
 
 /// Pushes quantifiers inwards: `∀i. a ∧ b(i)` is `a ∧ ∀i. b(i)`, `∀i. a ∨ b(i)` is `a ∨ ∀i. b(i)`
 /// where that splits a quantified part.
-pub fn miniscope(terms: &mut Terms, formula: Term) -> Term {
+pub(crate) fn miniscope(terms: &mut Terms, formula: Term) -> Term {
     match terms.node(formula).clone() {
         TermNode::And(list) | TermNode::Or(list) if terms.facts(formula).quantified => {
             let conjunction = matches!(terms.node(formula), TermNode::And(_));

@@ -8,7 +8,7 @@ use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 
 /// The formula without existential quantifiers outside comprehensions; satisfiable when `formula`
 /// is.
-pub fn skolemise(terms: &mut Terms, formula: Term) -> Term {
+pub(crate) fn skolemise(terms: &mut Terms, formula: Term) -> Term {
     within(terms, formula, &[])
 }
 

@@ -22,11 +22,11 @@ use super::rows::{Row, Unknown};
 use std::collections::BTreeSet;
 
 /// Which sets an element is in.
-pub type Type = Vec<bool>;
+pub(crate) type Type = Vec<bool>;
 
 /// Coefficients for the rule: `Σ a·|S|`, `b·n`, and the elements counted exactly.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Candidate {
+pub(crate) struct Candidate {
     /// A coefficient for every set; 0 for those not used.
     pub a: Vec<i64>,
     /// The bound for a single element.
@@ -37,17 +37,17 @@ pub struct Candidate {
 
 impl Candidate {
     /// `Σ a_i·[element of this type ∈ S_i]`.
-    pub fn weight(&self, of: &Type) -> i64 {
+    pub(crate) fn weight(&self, of: &Type) -> i64 {
         self.a.iter().zip(of).filter(|&(_, &inside)| inside).map(|(a, _)| a).sum()
     }
     /// The sets with a coefficient.
-    pub fn support(&self) -> impl Iterator<Item = usize> + '_ {
+    pub(crate) fn support(&self) -> impl Iterator<Item = usize> + '_ {
         self.a.iter().enumerate().filter(|&(_, &a)| a != 0).map(|(k, _)| k)
     }
 }
 
 /// What the search looks at.
-pub struct Task<'a> {
+pub(crate) struct Task<'a> {
     /// The literals.
     pub rows: &'a [Row],
     /// The generation of each set: young sets cost more.
@@ -61,7 +61,7 @@ pub struct Task<'a> {
 }
 
 /// The cheapest candidate that contradicts the rows for the known types; `None` when there is none.
-pub fn propose(task: &Task<'_>) -> Option<Candidate> {
+pub(crate) fn propose(task: &Task<'_>) -> Option<Candidate> {
     let used: Vec<usize> =
         (0..task.generations.len()).filter(|k| !task.banned.contains(k)).collect();
     if used.is_empty() {

@@ -16,7 +16,7 @@ const LONGEST: usize = 200;
 
 /// What was written to a solver so far.
 #[derive(Clone, Debug, Default)]
-pub struct Emitter {
+pub(crate) struct Emitter {
     /// What stands for each term that was written.
     written: BTreeMap<Term, String>,
     declared: BTreeSet<String>,
@@ -33,7 +33,7 @@ enum Step {
 }
 
 /// The sort as the solver sees it.
-pub fn sort_name(sort: Sort) -> String {
+pub(crate) fn sort_name(sort: Sort) -> String {
     match sort {
         Sort::Bool => "Bool".into(),
         Sort::Int | Sort::Value | Sort::Time => "Int".into(),
@@ -44,7 +44,7 @@ pub fn sort_name(sort: Sort) -> String {
 
 impl Emitter {
     /// What stands for `term`; whatever has to be declared before it is appended to `out`.
-    pub fn name(&mut self, terms: &Terms, term: Term, out: &mut String) -> String {
+    pub(crate) fn name(&mut self, terms: &Terms, term: Term, out: &mut String) -> String {
         if let Some(text) = self.written.get(&term) {
             return text.clone();
         }
@@ -143,15 +143,15 @@ impl Emitter {
     }
 
     /// The applications that the solver knows, arguments first.
-    pub fn applications(&self) -> &[Term] {
+    pub(crate) fn applications(&self) -> &[Term] {
         &self.applications
     }
     /// Where the solver's scope begins.
-    pub fn mark(&self) -> usize {
+    pub(crate) fn mark(&self) -> usize {
         self.trail.len()
     }
     /// Forgets what was written since `mark`: the solver has popped it.
-    pub fn rewind(&mut self, mark: usize) {
+    pub(crate) fn rewind(&mut self, mark: usize) {
         for step in self.trail.drain(mark..).rev() {
             match step {
                 Step::Written(term) => {
@@ -169,6 +169,6 @@ impl Emitter {
 }
 
 /// An SMT-LIB integer: negative ones are applications.
-pub fn integer(value: i64) -> String {
+pub(crate) fn integer(value: i64) -> String {
     if value < 0 { format!("(- {})", value.unsigned_abs()) } else { value.to_string() }
 }

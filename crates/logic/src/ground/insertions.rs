@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 const MAX_PROCESSES: usize = 2;
 
 /// Those of all clauses, at these ground processes.
-pub fn instances(terms: &mut Terms, clauses: &Clauses, processes: &[Term]) -> Vec<Instance> {
+pub(crate) fn instances(terms: &mut Terms, clauses: &Clauses, processes: &[Term]) -> Vec<Instance> {
     let mut found = vec![];
     for (number, clause) in clauses.list.iter().enumerate() {
         for key in inserted_keys(terms, clause) {

@@ -20,15 +20,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// An instance: the clause's number and the terms for its variables.
-pub type Instance = (usize, Vec<Term>);
+pub(crate) type Instance = (usize, Vec<Term>);
 
 /// The cost of a false instance, and whether one of its keys occurs only in applications that are
 /// new to the solver. The lowest are asserted.
-pub type Rank = (u32, bool);
+pub(crate) type Rank = (u32, bool);
 
 /// What the search remembers between rounds.
 #[derive(Clone, Debug, Default)]
-pub struct Instances {
+pub(crate) struct Instances {
     done: BTreeSet<Instance>,
     /// The steps of each clause that was looked at.
     plans: Vec<Vec<Step>>,
@@ -37,7 +37,7 @@ pub struct Instances {
 }
 
 /// How far to look.
-pub struct Bounds<'a> {
+pub(crate) struct Bounds<'a> {
     /// The highest cost.
     pub level: u32,
     /// How many false instances of a clause are wanted.
@@ -58,7 +58,7 @@ const EVALUATION: Duration = Duration::from_nanos(50);
 
 impl Bounds<'_> {
     /// Counts what was done, and says whether it was too much.
-    pub fn used_up(&self, model: &mut Model) -> bool {
+    pub(crate) fn used_up(&self, model: &mut Model) -> bool {
         self.meter.add(EVALUATION * std::mem::take(&mut model.computed));
         self.meter.exceeds(self.budget)
     }
@@ -71,7 +71,7 @@ const UNUSED_DEFINITION: u32 = 2;
 const EVALUATIONS_PER_CHECK: u32 = 1 << 18;
 
 /// What one look at all clauses found.
-pub struct Found {
+pub(crate) struct Found {
     /// False instances, among them all of the lowest cost.
     pub falsified: Vec<(Rank, Instance)>,
     /// True instances that speak of cardinalities: their sets matter.
@@ -80,33 +80,33 @@ pub struct Found {
 
 impl Instances {
     /// Nothing is asserted yet.
-    pub fn new(classes: Option<Classes>) -> Instances {
+    pub(crate) fn new(classes: Option<Classes>) -> Instances {
         Instances { classes, ..Instances::default() }
     }
     /// Whether the clause with this number has a variable for the keys of a collection.
-    pub fn ranges_over_keys(&self, number: usize) -> bool {
+    pub(crate) fn ranges_over_keys(&self, number: usize) -> bool {
         let mut classes =
             self.plans.get(number).into_iter().flatten().filter_map(|step| step.domain.1);
         self.classes.as_ref().is_some_and(|known| classes.any(|class| known.is_key(class)))
     }
     /// Lets a new constant stand for the variables of the class of a place.
-    pub fn classify(&mut self, constant: Fun, place: Place) {
+    pub(crate) fn classify(&mut self, constant: Fun, place: Place) {
         if let Some(classes) = &mut self.classes {
             classes.adopt(constant, place);
         }
     }
     /// The asserted instances.
-    pub fn done(&self) -> &BTreeSet<Instance> {
+    pub(crate) fn done(&self) -> &BTreeSet<Instance> {
         &self.done
     }
 
     /// Marks an instance as asserted.
-    pub fn enter(&mut self, instance: Instance) {
+    pub(crate) fn enter(&mut self, instance: Instance) {
         self.done.insert(instance);
     }
 
     /// Looks at every instance up to cost `level`; `None` when the budget is used up.
-    pub fn look(
+    pub(crate) fn look(
         &mut self,
         terms: &mut Terms,
         clauses: &Clauses,
@@ -465,7 +465,7 @@ fn horn_pattern(terms: &Terms, clause: &Clause) -> Option<Vec<Term>> {
 }
 
 /// The summand that a clause defines at its variables, and its body.
-pub fn summand_of(terms: &Terms, clause: &Clause) -> Option<(Fun, Term)> {
+pub(crate) fn summand_of(terms: &Terms, clause: &Clause) -> Option<(Fun, Term)> {
     let TermNode::Eq(a, b) = *terms.node(clause.matrix) else { return None };
     [(a, b), (b, a)].into_iter().find_map(|(applied, body)| {
         let TermNode::App(fun, arguments) = terms.node(applied) else { return None };
@@ -486,7 +486,7 @@ fn one_each(pool: &mut Vec<Candidate>) {
 }
 
 /// The instance as a formula.
-pub fn formula(terms: &mut Terms, clauses: &Clauses, instance: &Instance) -> Term {
+pub(crate) fn formula(terms: &mut Terms, clauses: &Clauses, instance: &Instance) -> Term {
     let clause = &clauses.list[instance.0];
     let map: Vec<(Var, Term)> =
         clause.variables.iter().copied().zip(instance.1.iter().copied()).collect();

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 /// What a table is of: a function, or the cardinality of or membership in the sets of a set-valued
 /// function.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum Key {
+pub(crate) enum Key {
     /// The values of a function.
     Function(Fun),
     /// `|S(..)|`
@@ -21,7 +21,7 @@ pub enum Key {
 }
 
 /// The application that a term is, if it is one: its key and arguments.
-pub fn application(terms: &Terms, term: Term) -> Option<(Key, Vec<Term>)> {
+pub(crate) fn application(terms: &Terms, term: Term) -> Option<(Key, Vec<Term>)> {
     let set = |set: Term| match terms.node(set) {
         TermNode::App(fun, arguments) => Some((*fun, arguments.to_vec())),
         _ => None,
@@ -41,7 +41,7 @@ pub fn application(terms: &Terms, term: Term) -> Option<(Key, Vec<Term>)> {
 /// The value of a term: wide enough for the product of a number that the solver chose and a
 /// coefficient. Beyond that it stays at the end, and is a guess: what the model says only guides
 /// the search.
-pub type Value = i128;
+pub(crate) type Value = i128;
 
 #[derive(Clone, Debug, Default)]
 struct Table {
@@ -51,7 +51,7 @@ struct Table {
 
 /// That `index(of(..))` is the argument of `of` at `position`, minus `offset`.
 #[derive(Clone, Copy, Debug)]
-pub struct Inverse {
+pub(crate) struct Inverse {
     pub index: Fun,
     pub of: Fun,
     pub position: usize,
@@ -60,7 +60,7 @@ pub struct Inverse {
 
 /// Values of ground terms.
 #[derive(Clone, Debug, Default)]
-pub struct Model {
+pub(crate) struct Model {
     tables: BTreeMap<Key, Table>,
     /// New applications of these functions obey their equations where that is possible.
     pub inverses: Vec<Inverse>,
@@ -79,7 +79,7 @@ pub struct Model {
 impl Model {
     /// The model in which the application terms of `values` have these values. Arguments must come
     /// before what is applied to them.
-    pub fn new(terms: &Terms, values: &[(Term, Value)]) -> Model {
+    pub(crate) fn new(terms: &Terms, values: &[(Term, Value)]) -> Model {
         let mut model = Model { memo: vec![None; terms.len()], ..Model::default() };
         for &(term, value) in values {
             model.memo[term.0 as usize] = Some((value, 0));
@@ -107,7 +107,7 @@ impl Model {
     }
 
     /// The value of a term whose free variables have been assigned.
-    pub fn value(&mut self, terms: &Terms, term: Term) -> Value {
+    pub(crate) fn value(&mut self, terms: &Terms, term: Term) -> Value {
         let k = term.0 as usize;
         if self.memo.len() <= k {
             self.memo.resize(terms.len(), None);
@@ -122,11 +122,11 @@ impl Model {
         value
     }
     /// Whether a formula is true.
-    pub fn holds(&mut self, terms: &Terms, formula: Term) -> bool {
+    pub(crate) fn holds(&mut self, terms: &Terms, formula: Term) -> bool {
         self.value(terms, formula) != 0
     }
     /// Gives a variable a value.
-    pub fn assign(&mut self, variable: Var, value: Value) {
+    pub(crate) fn assign(&mut self, variable: Var, value: Value) {
         let k = variable.0 as usize;
         if self.variables.len() <= k {
             self.variables.resize(k + 1, (0, 0));
@@ -138,7 +138,7 @@ impl Model {
     }
     /// Whether the solver knows an application with the same function and the same values of its
     /// arguments.
-    pub fn knows(&mut self, terms: &Terms, term: Term) -> bool {
+    pub(crate) fn knows(&mut self, terms: &Terms, term: Term) -> bool {
         let Some((key, arguments)) = application(terms, term) else { return false };
         let arguments: Vec<Value> = arguments.into_iter().map(|a| self.value(terms, a)).collect();
         self.tables.get(&key).is_some_and(|table| table.entries.contains_key(&arguments))
@@ -198,7 +198,7 @@ impl Model {
         self.indexed.iter().find(|(index, _)| *index == wanted).map(|(_, process)| *process)
     }
     /// What identifies a set in this model: its functor and the values of its arguments.
-    pub fn identity(&mut self, terms: &Terms, set: Term) -> (Fun, Vec<Value>) {
+    pub(crate) fn identity(&mut self, terms: &Terms, set: Term) -> (Fun, Vec<Value>) {
         let TermNode::App(fun, arguments) = terms.node(set) else {
             unreachable!("ground sets are functors applied")
         };

@@ -15,7 +15,7 @@ const INDEX: &str = "index_of";
 
 /// What the clauses say about numbers of processes. It only guides the search.
 #[derive(Clone, Debug, Default)]
-pub struct Numbering {
+pub(crate) struct Numbering {
     /// The clauses that define a process by its number, each with that process. With inverses,
     /// also those that define other results: each of their instances makes numbers and processes.
     pub computed: Vec<(usize, Term)>,
@@ -24,7 +24,7 @@ pub struct Numbering {
 }
 
 impl Numbering {
-    pub fn new(terms: &Terms, clauses: &Clauses) -> Numbering {
+    pub(crate) fn new(terms: &Terms, clauses: &Clauses) -> Numbering {
         let mut numbering = Numbering::default();
         let is_index = |fun: &Fun| terms.symbol(*fun).arguments == [Sort::Process];
         if let Some(index) = terms.find(INDEX).filter(is_index) {
@@ -106,7 +106,7 @@ impl Numbering {
     }
 
     /// The numbers from which the clauses would compute a process, unless they compute it anyway.
-    pub fn numbers_of(&self, terms: &mut Terms, process: Term) -> Vec<Term> {
+    pub(crate) fn numbers_of(&self, terms: &mut Terms, process: Term) -> Vec<Term> {
         let mut numbers = vec![];
         if let TermNode::App(fun, arguments) = terms.node(process)
             && !arguments.is_empty()

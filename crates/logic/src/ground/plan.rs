@@ -12,11 +12,11 @@ use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The sort of a variable and, where there are collections, its class.
-pub type Domain = (Sort, Option<Place>);
+pub(crate) type Domain = (Sort, Option<Place>);
 
 /// The choice of a term for one variable.
 #[derive(Clone, Debug)]
-pub struct Step {
+pub(crate) struct Step {
     pub variable: Var,
     pub domain: Domain,
     /// How much its generation counts: not at all unless it occurs in sets that are counted or
@@ -34,7 +34,7 @@ pub struct Step {
 }
 
 /// The steps for the clause with this number.
-pub fn steps(
+pub(crate) fn steps(
     terms: &mut Terms,
     number: usize,
     clause: &Clause,
@@ -81,7 +81,7 @@ pub fn steps(
 }
 
 /// The sum in a normal form: `(t − s) + s` is t.
-pub fn normal(terms: &mut Terms, sum: Term) -> Term {
+pub(crate) fn normal(terms: &mut Terms, sum: Term) -> Term {
     let (summands, constant) = linear(terms, sum);
     let mut parts: Vec<Term> =
         summands.into_iter().map(|(term, factor)| terms.times(factor, term)).collect();

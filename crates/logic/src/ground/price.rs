@@ -16,7 +16,7 @@ use crate::term::{Sort, Term, TermNode, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The second solver and the arbitrary element.
-pub struct Pricer<'a> {
+pub(crate) struct Pricer<'a> {
     solver: &'a mut Solver,
     emitter: Emitter,
     /// The element that questions are about.
@@ -27,7 +27,7 @@ pub struct Pricer<'a> {
 }
 
 /// What is known while one model is looked at.
-pub struct Context {
+pub(crate) struct Context {
     /// The sets that count.
     pub sets: Vec<Term>,
     /// `element ∈ set`, in place.
@@ -43,7 +43,7 @@ pub struct Context {
 }
 
 /// The answer to a question.
-pub enum Price {
+pub(crate) enum Price {
     /// There is such an element; its type.
     Type(Type),
     /// There is none, under these literals.
@@ -54,7 +54,7 @@ pub enum Price {
 
 impl<'a> Pricer<'a> {
     /// A pricer about `element`.
-    pub fn new(solver: &'a mut Solver, element: Term) -> Pricer<'a> {
+    pub(crate) fn new(solver: &'a mut Solver, element: Term) -> Pricer<'a> {
         Pricer { solver, emitter: Emitter::default(), element, guards: 0, marks: (0, 0) }
     }
 
@@ -78,7 +78,7 @@ impl<'a> Pricer<'a> {
     }
 
     /// Begins to look at a model: the clauses at the element, then the literals.
-    pub fn open(&mut self, terms: &mut Terms, context: &Context) {
+    pub(crate) fn open(&mut self, terms: &mut Terms, context: &Context) {
         self.marks.0 = self.emitter.mark();
         self.solver.push();
         let n = terms.n();
@@ -102,14 +102,14 @@ impl<'a> Pricer<'a> {
         }
     }
     /// Ends what [`Pricer::open`] began.
-    pub fn close(&mut self) {
+    pub(crate) fn close(&mut self) {
         self.solver.pop();
         self.solver.pop();
         self.emitter.rewind(self.marks.0);
     }
 
     /// Whether the literals (and the element's clauses) exclude `formula`.
-    pub fn excludes(&mut self, terms: &Terms, formula: Term) -> Result<bool, SolverError> {
+    pub(crate) fn excludes(&mut self, terms: &Terms, formula: Term) -> Result<bool, SolverError> {
         let mark = self.emitter.mark();
         self.solver.push();
         self.assert(terms, formula);
@@ -120,7 +120,7 @@ impl<'a> Pricer<'a> {
     }
 
     /// Whether an element can exceed the candidate's bound.
-    pub fn ask(
+    pub(crate) fn ask(
         &mut self,
         terms: &mut Terms,
         context: &Context,
@@ -257,19 +257,19 @@ impl<'a> Pricer<'a> {
 }
 
 /// `Σ a·[element ∈ S] > b`.
-pub fn exceeds(terms: &mut Terms, membership: &[Term], candidate: &Candidate) -> Term {
+pub(crate) fn exceeds(terms: &mut Terms, membership: &[Term], candidate: &Candidate) -> Term {
     let sum = weight(terms, membership, candidate);
     let b = terms.int(candidate.b);
     terms.lt(b, sum)
 }
 
 /// `Σ a·[element ∈ S]`.
-pub fn weight(terms: &mut Terms, membership: &[Term], candidate: &Candidate) -> Term {
+pub(crate) fn weight(terms: &mut Terms, membership: &[Term], candidate: &Candidate) -> Term {
     weighted(terms, candidate.support().map(|k| (candidate.a[k], membership[k])))
 }
 
 /// `Σ a·[p]` over coefficients and formulas.
-pub fn weighted(terms: &mut Terms, parts: impl Iterator<Item = (i64, Term)>) -> Term {
+pub(crate) fn weighted(terms: &mut Terms, parts: impl Iterator<Item = (i64, Term)>) -> Term {
     let zero = terms.int(0);
     let parts: Vec<Term> = parts
         .map(|(a, inside)| {
@@ -314,7 +314,7 @@ fn stages(terms: &mut Terms, context: &Context, candidate: &Candidate) -> Vec<Ve
 
 /// How the parameters of the sets relate in the model: every pair of one sort, equal or not, and
 /// numbers also in order.
-pub fn order(terms: &mut Terms, model: &mut Model, sets: &[Term]) -> Vec<Term> {
+pub(crate) fn order(terms: &mut Terms, model: &mut Model, sets: &[Term]) -> Vec<Term> {
     let mut by_sort: BTreeMap<Sort, BTreeSet<Term>> = BTreeMap::new();
     for &set in sets {
         for parameter in terms.children(set) {
@@ -344,7 +344,7 @@ pub fn order(terms: &mut Terms, model: &mut Model, sets: &[Term]) -> Vec<Term> {
 
 /// The wanted clauses instantiated at `element`, other variables by the pool (one term for each
 /// value), up to cost `level`.
-pub fn instances_at(
+pub(crate) fn instances_at(
     terms: &mut Terms,
     clauses: &Clauses,
     pool: &BTreeMap<Sort, Vec<(Term, u32)>>,

@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The relevant part of a model.
 #[derive(Clone, Debug, Default)]
-pub struct Relevant {
+pub(crate) struct Relevant {
     /// Literals: atoms with their truth value, in the order in which they were met.
     pub literals: Vec<(Term, bool)>,
     /// Ground terms by sort, with their generation: what quantified variables are instantiated
@@ -32,7 +32,7 @@ pub struct Relevant {
 /// How old terms are: constants 0, Skolem functions and fields that hold a process one more than
 /// their arguments, a witness one more than its sets.
 #[derive(Clone, Debug, Default)]
-pub struct Generations {
+pub(crate) struct Generations {
     /// Whether there are collections. Then an application is also older than one that is its
     /// argument: see [`is_nested`].
     pub keyed: bool,
@@ -45,12 +45,12 @@ pub struct Generations {
 
 impl Generations {
     /// Enters a witness.
-    pub fn witness(&mut self, fun: Fun, generation: u32) {
+    pub(crate) fn witness(&mut self, fun: Fun, generation: u32) {
         self.witnesses.insert(fun, generation);
     }
     /// Registers the Skolem functions that give the holder of a value. Applied to a constant they
     /// have its generation, because the constant is of no use without its holder.
-    pub fn holders(&mut self, holders: &BTreeSet<Fun>) {
+    pub(crate) fn holders(&mut self, holders: &BTreeSet<Fun>) {
         if self.holders.len() != holders.len() {
             self.holders.clone_from(holders);
             self.memo.clear();
@@ -60,7 +60,7 @@ impl Generations {
         self.holders.contains(&fun) && arguments.iter().all(|&a| terms.children(a).is_empty())
     }
     /// The generation of a ground term.
-    pub fn of(&mut self, terms: &Terms, term: Term) -> u32 {
+    pub(crate) fn of(&mut self, terms: &Terms, term: Term) -> u32 {
         if let Some(&known) = self.memo.get(&term) {
             return known;
         }
@@ -176,7 +176,7 @@ fn is_second_step(terms: &Terms, term: Term) -> bool {
 
 /// How many generations a sum is older than its summands. `len − 1` is as old as `len`, but
 /// `k + 1`, `k + 2`, .. is no endless chain of one generation.
-pub fn age_of_sum(terms: &Terms, sum: Term) -> u32 {
+pub(crate) fn age_of_sum(terms: &Terms, sum: Term) -> u32 {
     let (summands, constant) = linear(terms, sum);
     let count =
         summands.values().fold(0u64, |count, factor| count.saturating_add(factor.unsigned_abs()));
@@ -188,7 +188,7 @@ pub fn age_of_sum(terms: &Terms, sum: Term) -> u32 {
 const MAX_AGE: u32 = 3;
 
 /// What the walk reads and updates.
-pub struct Walk<'a> {
+pub(crate) struct Walk<'a> {
     /// The terms.
     pub terms: &'a Terms,
     /// The model.
@@ -200,7 +200,7 @@ pub struct Walk<'a> {
 impl Relevant {
     /// Lets the number of every process stand for a variable.
     /// Of the `known` applications, those that should be one of these processes become relevant.
-    pub fn offer_numbers(
+    pub(crate) fn offer_numbers(
         &mut self,
         terms: &mut Terms,
         model: &mut Model,
@@ -231,7 +231,7 @@ impl Relevant {
 
     /// Lets every key stand for a variable, with its choices made as in the model. Those among
     /// `given` do not age as sums.
-    pub fn offer_keys(
+    pub(crate) fn offer_keys(
         &mut self,
         terms: &mut Terms,
         model: &mut Model,
@@ -252,7 +252,13 @@ impl Relevant {
 
     /// Collects what makes `formula`, whose truth value is `positive`, have it; with `instances`,
     /// also its terms.
-    pub fn walk(&mut self, on: &mut Walk<'_>, formula: Term, positive: bool, instances: bool) {
+    pub(crate) fn walk(
+        &mut self,
+        on: &mut Walk<'_>,
+        formula: Term,
+        positive: bool,
+        instances: bool,
+    ) {
         if !self.seen.insert((formula, positive)) {
             return;
         }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// `Σ coefficient·unknown ≥ at_least`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Row {
+pub(crate) struct Row {
     /// Coefficients that are not zero.
     pub coefficients: BTreeMap<Unknown, i64>,
     /// The bound.
@@ -18,7 +18,7 @@ pub struct Row {
 
 /// What a row speaks of.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum Unknown {
+pub(crate) enum Unknown {
     /// The number of processes.
     Size,
     /// The cardinality of the set with this number.
@@ -32,7 +32,7 @@ type Form = (BTreeMap<Term, i64>, i64);
 
 /// The rows of the literals. `number` gives the number of a set (equal sets of the model have one
 /// number), if it is looked at.
-pub fn rows(
+pub(crate) fn rows(
     terms: &mut Terms,
     model: &mut Model,
     literals: &[(Term, bool)],
@@ -64,7 +64,7 @@ pub fn rows(
 }
 
 /// The rows that are connected to a cardinality by shared unknowns (other than n).
-pub fn connected(rows: &[Row]) -> Vec<Row> {
+pub(crate) fn connected(rows: &[Row]) -> Vec<Row> {
     let mut active: BTreeSet<Unknown> = rows
         .iter()
         .flat_map(|r| r.coefficients.keys().copied())

@@ -11,7 +11,7 @@ use crate::term::{Fun, Sort, Term, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The sets, and what the literals say of how many elements they have.
-pub struct Counting {
+pub(crate) struct Counting {
     /// The sets, older ones first.
     pub sets: Vec<Term>,
     /// The generation of each.
@@ -28,7 +28,7 @@ pub struct Counting {
 
 impl Counting {
     /// The sets of elements of this sort up to the level.
-    pub fn read(
+    pub(crate) fn read(
         terms: &mut Terms,
         model: &mut Model,
         relevant: &Relevant,

@@ -22,7 +22,7 @@ const MATCHING_WORK: u32 = 4;
 
 /// The patterns of the clauses that were looked at.
 #[derive(Default)]
-pub struct Triggers {
+pub(crate) struct Triggers {
     patterns: Vec<Patterns>,
     /// The symbols of the next state whose definitions the old state triggers, too, with their old
     /// symbols.
@@ -30,7 +30,7 @@ pub struct Triggers {
 }
 
 /// What one look at the clauses reads.
-pub struct Scene<'a> {
+pub(crate) struct Scene<'a> {
     pub terms: &'a Terms,
     pub model: &'a mut Model,
     pub generations: &'a mut Generations,
@@ -40,14 +40,14 @@ pub struct Scene<'a> {
 
 impl Triggers {
     /// Triggers that also carry each key of the old state over to the next.
-    pub fn forwards(unprimed: BTreeMap<Fun, Fun>) -> Triggers {
+    pub(crate) fn forwards(unprimed: BTreeMap<Fun, Fun>) -> Triggers {
         Triggers { patterns: vec![], unprimed }
     }
 
     /// The triggered instances up to the level that differ in the model from those that are `done`.
     /// True ones count too, because their terms may trigger false ones. Those of them that make a
     /// witness come last.
-    pub fn look(
+    pub(crate) fn look(
         &mut self,
         clauses: &Clauses,
         done: &BTreeSet<Instance>,

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// What pip is asked for.
-pub const PACKAGE: &str = "z3-solver==4.13.4.0";
+pub(crate) const PACKAGE: &str = "z3-solver==4.13.4.0";
 
 /// The program in a folder that [`fetch`] has filled.
-pub fn program(folder: &Path) -> PathBuf {
+pub(crate) fn program(folder: &Path) -> PathBuf {
     folder.join("bin").join(format!("z3{}", std::env::consts::EXE_SUFFIX))
 }
 
@@ -27,7 +27,7 @@ pub fn tool(program: impl AsRef<Path>) -> Command {
 ///
 /// # Errors
 /// If there is no pip, or it cannot fetch a wheel of the package.
-pub fn fetch(folder: &Path) -> Result<(), String> {
+pub(crate) fn fetch(folder: &Path) -> Result<(), String> {
     let mut beside = folder.as_os_str().to_owned();
     beside.push(format!(".{}", std::process::id()));
     let beside = std::path::absolute(beside).map_err(|error| error.to_string())?;

@@ -3,10 +3,10 @@
 use super::Choice;
 
 /// What a program does that reads everything and answers nothing.
-pub const LISTEN: &str = "while read line; do :; done";
+pub(crate) const LISTEN: &str = "while read line; do :; done";
 
 /// A program that answers `--version` like a solver and then does `then`; [`forget`] removes it.
-pub fn impostor(name: &str, version: &str, then: &str) -> Choice {
+pub(crate) fn impostor(name: &str, version: &str, then: &str) -> Choice {
     let folder = std::env::temp_dir().join(format!("heardof-solver-{}-{name}", std::process::id()));
     std::fs::create_dir_all(&folder).unwrap();
     let path = folder.join("solver");
@@ -21,7 +21,7 @@ pub fn impostor(name: &str, version: &str, then: &str) -> Choice {
     Choice::At(path)
 }
 
-pub fn forget(impostor: &Choice) {
+pub(crate) fn forget(impostor: &Choice) {
     let Choice::At(path) = impostor else { unreachable!("an impostor is at a path") };
     std::fs::remove_dir_all(path.parent().unwrap()).unwrap();
 }

@@ -13,7 +13,7 @@ use syn::DeriveInput;
 use syn::ext::IdentExt;
 
 /// The expansion.
-pub fn expand(tokens: TokenStream) -> TokenStream {
+pub(crate) fn expand(tokens: TokenStream) -> TokenStream {
     let mut errors = Errors::default();
     let input = match syn::parse2::<DeriveInput>(tokens) {
         Ok(input) => input,
@@ -25,7 +25,7 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
 }
 
 /// Everything that `derive(Data)` implements.
-pub fn implement(shape: &Shape, input: &DeriveInput) -> TokenStream {
+pub(crate) fn implement(shape: &Shape, input: &DeriveInput) -> TokenStream {
     let (sort, to_datum, from_datum) = (sort(shape), to_datum(shape), from_datum(shape));
     let (visit, encode, decode) = (visit(shape), encode(shape), decode(shape));
     let (declare, members) = (declare(shape, input), members::declare(shape, input));

@@ -16,7 +16,7 @@ use syn::spanned::Spanned;
 use syn::{Type, WherePredicate};
 
 /// `impl`s for a type, and the arms of a `match` over it.
-pub trait Derive {
+pub(crate) trait Derive {
     /// `impl<..> #name for X<..> { #body }`, where every type parameter is a `Value`, and so are
     /// the types of fields built from them: `Set<V>` is a value only if `V` is ordered as well.
     /// `more` are further bounds.
@@ -117,7 +117,7 @@ impl Derive for Shape {
 }
 
 /// Patterns and values of a variant.
-pub trait Parts {
+pub(crate) trait Parts {
     /// `prefix_0`, `prefix_1`, ..
     fn binders(&self, prefix: &str) -> Vec<Ident>;
     /// `Self::A { x: field_0 }`
@@ -162,7 +162,7 @@ fn mentions(ty: &Type, params: &[Ident]) -> bool {
 }
 
 /// `Clone`, `PartialEq`, `Eq`, `Hash`, `Debug`, and `PartialOrd`, `Ord` where the fields have it.
-pub fn standard(shape: &Shape) -> TokenStream {
+pub(crate) fn standard(shape: &Shape) -> TokenStream {
     let std = quote!(::heardof::__private::std);
     let clone = shape.arms(|_, v, names| {
         v.build(|k, field| {
@@ -235,7 +235,7 @@ fn debug(v: &Variant, names: &[Ident]) -> TokenStream {
 
 /// `<Type as Part>::function`, at the type, so that a type that is no value is reported there; see
 /// `Part` in the facade.
-pub fn part(ty: &Type, function: &str) -> TokenStream {
+pub(crate) fn part(ty: &Type, function: &str) -> TokenStream {
     let function = Ident::new(function, ty.span());
     quote_spanned!(ty.span()=> <#ty as ::heardof::__private::Part>::#function)
 }

@@ -21,7 +21,10 @@ use syn::{Data, DeriveInput, Generics, ItemImpl, TypeParamBound};
 const METHODS: &str = "__heardof_put_all_methods_into_one_pure_impl";
 
 /// What stands beside a `#[pure] impl` of a type, of `Default` or of `Sequential`.
-pub fn expand(Members { item, owner, helpers, .. }: &Members, errors: &Errors) -> TokenStream {
+pub(crate) fn expand(
+    Members { item, owner, helpers, .. }: &Members,
+    errors: &Errors,
+) -> TokenStream {
     let (private, ty) =
         (quote!(::heardof::__private), universal(item.self_ty.to_token_stream(), &item.generics));
     let Some(of) = owner.segments.last().map(|last| &last.ident) else {
@@ -68,7 +71,7 @@ pub fn expand(Members { item, owner, helpers, .. }: &Members, errors: &Errors) -
 }
 
 /// The statements with which the derive declares the methods and the `default` of a type.
-pub fn declare(shape: &Shape, input: &DeriveInput) -> TokenStream {
+pub(crate) fn declare(shape: &Shape, input: &DeriveInput) -> TokenStream {
     let (private, ident, methods) =
         (quote!(::heardof::__private), &shape.ident, Ident::new(METHODS, Span::call_site()));
     let (name, this) =
@@ -121,7 +124,7 @@ fn derived(shape: &Shape, input: &DeriveInput) -> Option<TokenStream> {
 ///
 /// The trait of the problem is not in scope in the inner module, so a name finds the inherent
 /// function there, or else a constant.
-pub fn hiding(item: &ItemImpl, names: &[&Ident]) -> TokenStream {
+pub(crate) fn hiding(item: &ItemImpl, names: &[&Ident]) -> TokenStream {
     let private = quote!(::heardof::__private);
     if !admits_universal(&item.generics)
         || item.generics.type_params().count() < item.generics.params.len()

@@ -18,7 +18,7 @@ use syn::{Attribute, ImplItem, Item, ItemImpl, ItemMod, Meta, Type, Visibility, 
 const ATTRIBUTES: [&str; 5] = ["process", "round", "spec", "problem", "pure"];
 
 /// The expansion.
-pub fn expand(mut module: ItemMod) -> TokenStream {
+pub(crate) fn expand(mut module: ItemMod) -> TokenStream {
     if let Some((_, items)) = &mut module.content {
         let mut usage = Usage::default();
         usage.survey(items);
@@ -36,7 +36,7 @@ pub fn expand(mut module: ItemMod) -> TokenStream {
 
 /// Splits the arguments of `#[process]` into those of the user, and the function that
 /// [`expand`] has passed.
-pub fn take_local_types(args: TokenStream) -> (TokenStream, Option<TokenStream>) {
+pub(crate) fn take_local_types(args: TokenStream) -> (TokenStream, Option<TokenStream>) {
     match syn::parse2::<syn::ImplItemFn>(args.clone()) {
         Ok(function) if function.sig.ident == "declare_local_types" => {
             (TokenStream::new(), Some(args))

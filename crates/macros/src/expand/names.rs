@@ -14,7 +14,7 @@ use syn::{ImplItem, ItemImpl, Path, PathArguments};
 
 /// An item with the checks for the functions of `item`. It is empty if there are errors, so that
 /// one mistake shows once.
-pub fn checks<'a>(
+pub(crate) fn checks<'a>(
     item: Owner<'_>,
     texts: impl IntoIterator<Item = &'a Lowered>,
     errors: &Errors,
@@ -84,14 +84,14 @@ fn imported(mentions: &Mentions) -> Option<TokenStream> {
 }
 
 /// Checks that the state has no inherent function that hides this function of a problem.
-pub fn is_of_problem(problem: &Path, name: &Ident) -> TokenStream {
+pub(crate) fn is_of_problem(problem: &Path, name: &Ident) -> TokenStream {
     quote_spanned!(name.span()=> ::heardof::__private::same(<Self as #problem>::#name, Self::#name);)
 }
 
 /// Adds the provided methods that `item` does not have, if a macro in it may write members. The
 /// text assumes that they are not overridden, and a macro that writes one now causes a duplicate
 /// definition.
-pub fn reserve_provided(item: &mut ItemImpl, provided: impl IntoIterator<Item = ImplItem>) {
+pub(crate) fn reserve_provided(item: &mut ItemImpl, provided: impl IntoIterator<Item = ImplItem>) {
     let may_expand = |member: &ImplItem| match member {
         ImplItem::Fn(f) => !f.attrs.iter().all(is_inert),
         ImplItem::Const(constant) => !constant.attrs.iter().all(is_inert),
@@ -197,7 +197,7 @@ fn same_type(ours: &TokenStream, written: &dyn ToTokens, at: Span) -> TokenStrea
 /// A statement that has no effect and is an error of rustc, at the call, if `path` is a function of
 /// the user with the same name as one of the language: the text would say something else than the
 /// code. `each` is generic in a way that cannot be spelled out.
-pub fn is_ours(path: &Path, name: &str) -> Option<TokenStream> {
+pub(crate) fn is_ours(path: &Path, name: &str) -> Option<TokenStream> {
     let span = path.segments.last()?.ident.span();
     let owner: TokenStream = path
         .segments

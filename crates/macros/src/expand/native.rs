@@ -11,7 +11,7 @@ use quote::{ToTokens, quote};
 use syn::{Attribute, Item, parse_quote};
 
 /// The expansion.
-pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
+pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     let mut errors = Errors::default();
     // A wrong reason still counts as native: nothing but the reason is reported.
     let reason = native_reason(args).unwrap_or_else(|error| {

@@ -12,7 +12,7 @@ use syn::ext::IdentExt;
 use syn::{ItemTrait, Path, TraitItem, parse_quote};
 
 /// The expansion.
-pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
+pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     with_item(tokens, |item, errors| {
         let items::Problem { mut item, marked } = items::problem(&args, item, errors)?;
         let checks = names::checks(Owner::Trait(&item), marked.iter().map(|m| &m.text), errors);

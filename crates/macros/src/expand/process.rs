@@ -11,7 +11,7 @@ use quote::quote;
 use syn::parse_quote;
 
 /// The expansion.
-pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
+pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     let (args, local_types) = module::take_local_types(args);
     with_item(tokens, |item, errors| {
         let items::Process { mut item, functions, parameters } =

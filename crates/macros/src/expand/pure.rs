@@ -13,7 +13,7 @@ use syn::ext::IdentExt;
 use syn::{ImplItem, Item};
 
 /// The expansion.
-pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
+pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     with_item(tokens, |item, errors| {
         if !items::is_function_or_problem(&item) {
             no_arguments("pure", &args, errors);

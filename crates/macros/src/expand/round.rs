@@ -10,7 +10,7 @@ use quote::quote;
 use syn::{ImplItem, Path, PathArguments, parse_quote};
 
 /// The expansion.
-pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
+pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     with_item(tokens, |item, errors| {
         let items::Round { mut item, path, functions, doc, may_block } =
             items::round(&args, item, errors)?;

@@ -14,7 +14,7 @@ use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 
 /// The expansion.
-pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
+pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     with_item(tokens, |item, errors| {
         let items::Spec { item, problems, marked, helpers } = items::spec(&args, item, errors)?;
         let registered = marked.iter().map(|m| {
@@ -75,7 +75,7 @@ fn specs_body(problems: &[Path], registered: impl Iterator<Item = TokenStream>) 
 
 /// The expression `Spec { .. }` of one marked function. It has the span of the function, so that
 /// `rustc` reports a wrong signature there.
-pub fn register(
+pub(crate) fn register(
     marked: &Marked,
     problem: Option<&str>,
     path: &TokenStream,

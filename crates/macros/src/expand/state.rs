@@ -10,7 +10,7 @@ use quote::{ToTokens, quote};
 use syn::{DeriveInput, parse_quote};
 
 /// The expansion.
-pub fn expand(tokens: TokenStream) -> TokenStream {
+pub(crate) fn expand(tokens: TokenStream) -> TokenStream {
     let mut errors = Errors::default();
     let input = match syn::parse2::<DeriveInput>(tokens) {
         Ok(input) => input,

@@ -12,6 +12,8 @@
 //! executes more rounds than a frame may cause, or changes a decision; and where its memory goes on
 //! growing after half of the frames.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod campaign;
 mod mutate;
 mod record;

@@ -13,6 +13,8 @@
 //! Exit codes: 0 every run proved; 1 one refuted what another proved, so the prover is wrong; 2
 //! usage or environment; 3 a run did not prove what the first did.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod shuffle;
 
 use heardof_prove::clock::Stopwatch;

@@ -23,6 +23,7 @@ use heardof_core::ir::adversary::is_calm;
 use heardof_core::ir::components::Contract;
 use heardof_core::ir::{Boundary, Pos, Speaks, SpecKind};
 use heardof_core::typed::Typed;
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The conditions of an algorithm while they are put together.
@@ -64,8 +65,8 @@ pub(super) struct Draft {
 impl Draft {
     /// Adds a hypothesis, unless another label has the same formula.
     pub(super) fn assume(&mut self, origin: Origin<'_>, basis: Basis, formula: Term) {
-        if !self.bases.contains_key(&formula) {
-            self.bases.insert(formula, basis);
+        if let Entry::Vacant(entry) = self.bases.entry(formula) {
+            entry.insert(basis);
             self.hypotheses.push(Hypothesis { label: origin.to_string(), formula });
         }
     }

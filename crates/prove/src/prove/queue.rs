@@ -27,7 +27,7 @@ struct State<T> {
 }
 
 impl<T> Queue<T> {
-    pub fn new(turns: impl IntoIterator<Item = Turn>) -> Queue<T> {
+    pub(crate) fn new(turns: impl IntoIterator<Item = Turn>) -> Queue<T> {
         Queue(Mutex::new(State {
             waiting: turns.into_iter().map(|turn| (turn, None)).collect(),
             refuted: BTreeMap::new(),
@@ -35,13 +35,13 @@ impl<T> Queue<T> {
     }
     /// Takes the next turn, after giving one back. Without one to give back, call it once for each
     /// turn of [`Queue::new`].
-    pub fn next(&self, back: Option<(Turn, T)>) -> (Turn, Option<T>) {
+    pub(crate) fn next(&self, back: Option<(Turn, T)>) -> (Turn, Option<T>) {
         let mut state = self.lock();
         state.waiting.extend(back.map(|(turn, task)| (turn, Some(task))));
         state.waiting.pop_first().expect("there is a turn for every call")
     }
     /// Notes that this turn has refuted its condition.
-    pub fn refuted(&self, turn: Turn) {
+    pub(crate) fn refuted(&self, turn: Turn) {
         self.lock()
             .refuted
             .entry(turn.problem)
@@ -49,7 +49,7 @@ impl<T> Queue<T> {
             .or_insert(turn.stage);
     }
     /// Whether an earlier stage has refuted a condition of the same problem.
-    pub fn is_late(&self, turn: Turn) -> bool {
+    pub(crate) fn is_late(&self, turn: Turn) -> bool {
         self.lock().refuted.get(&turn.problem).is_some_and(|&stage| stage < turn.stage)
     }
 

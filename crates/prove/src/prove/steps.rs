@@ -19,7 +19,7 @@ struct Tried {
 }
 
 impl<'a> Steps<'a> {
-    pub fn new(problem: &'a Problem) -> Steps<'a> {
+    pub(crate) fn new(problem: &'a Problem) -> Steps<'a> {
         let mut known: BTreeMap<&str, &Condition> = BTreeMap::new();
         for step in problem.conditions.iter().flat_map(|condition| &condition.steps) {
             let same = known.entry(&step.name).or_insert(step);
@@ -29,7 +29,7 @@ impl<'a> Steps<'a> {
     }
 
     /// Proofs of all these, or which of them has none. What another thread is at comes last.
-    pub fn prove(
+    pub(crate) fn prove(
         &self,
         context: Context<'_>,
         steps: &[Condition],

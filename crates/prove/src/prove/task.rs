@@ -95,7 +95,7 @@ struct History {
 
 impl<'a> Task<'a> {
     /// A condition that may take the work of `settings`, and `clock` on the clock.
-    pub fn new(
+    pub(crate) fn new(
         context: Context<'a>,
         condition: &'a Condition,
         settings: &'a Settings,
@@ -115,7 +115,7 @@ impl<'a> Task<'a> {
     }
 
     /// Makes the attempts of a stage; none if the condition needs the next stage.
-    pub fn run(
+    pub(crate) fn run(
         &mut self,
         stage: usize,
         solvers: &mut [Solver; 2],
@@ -135,7 +135,7 @@ impl<'a> Task<'a> {
         Ok(outcome.map(|(verdict, way)| self.proof(covered(self.condition, verdict), way)))
     }
     /// The answer on the condition, with the time so far.
-    pub fn proof(&self, verdict: Verdict, way: Option<Way>) -> Proof {
+    pub(crate) fn proof(&self, verdict: Verdict, way: Option<Way>) -> Proof {
         Proof {
             name: self.condition.name.clone(),
             kind: self.condition.kind,

@@ -14,7 +14,7 @@ use syn::{Item, Type, UseTree};
 
 /// What an algorithm has to use for an error to count.
 #[derive(Clone)]
-pub enum Subject {
+pub(crate) enum Subject {
     /// One of these names.
     Names(Vec<String>),
     /// This module: by its name, or because it has a part of an algorithm.
@@ -23,14 +23,14 @@ pub enum Subject {
 
 /// The errors of one item.
 #[derive(Clone)]
-pub struct Doubt {
+pub(crate) struct Doubt {
     pub subject: Subject,
     pub errors: Vec<syn::Error>,
 }
 
 /// The doubts about the items of a module, and the names that decide whether they count.
 #[derive(Clone, Default)]
-pub struct Doubts {
+pub(crate) struct Doubts {
     pub all: Vec<Doubt>,
     /// The names in the items that are part of an algorithm.
     pub mentioned: Names,
@@ -40,7 +40,7 @@ pub struct Doubts {
 
 impl Doubts {
     /// Keeps `found` for later, or adds it to `errors` if no name would show that it matters.
-    pub fn defer(&mut self, subject: Option<Subject>, found: Errors, errors: &mut Errors) {
+    pub(crate) fn defer(&mut self, subject: Option<Subject>, found: Errors, errors: &mut Errors) {
         match subject {
             _ if found.is_empty() => {}
             Some(subject) => self.all.push(Doubt { subject, errors: found.into_iter().collect() }),
@@ -49,7 +49,7 @@ impl Doubts {
     }
 
     /// Whether an item of this name is in doubt.
-    pub fn concern(&self, name: &str) -> bool {
+    pub(crate) fn concern(&self, name: &str) -> bool {
         self.all.iter().any(|doubt| match &doubt.subject {
             Subject::Names(names) => names.iter().any(|own| own == name),
             Subject::Module(own) => own == name,
@@ -57,7 +57,7 @@ impl Doubts {
     }
 
     /// Notes an item through which one name leads to others.
-    pub fn define(&mut self, item: &Item) {
+    pub(crate) fn define(&mut self, item: &Item) {
         if let Item::Type(syn::ItemType { ident, .. }) | Item::Const(syn::ItemConst { ident, .. }) =
             item
         {
@@ -70,7 +70,7 @@ impl Doubts {
 
 impl Subject {
     /// `None` for a part of an algorithm, and for an item that acts without being named.
-    pub fn of(item: &mut Item) -> Option<Subject> {
+    pub(crate) fn of(item: &mut Item) -> Option<Subject> {
         if attributes::of(item)?.iter().any(attributes::is_of_language) {
             return None;
         }
@@ -123,7 +123,7 @@ fn text(name: &Ident) -> String {
 
 /// Every identifier in what it has visited, also in macros and attributes.
 #[derive(Clone, Default)]
-pub struct Names(pub BTreeSet<String>);
+pub(crate) struct Names(pub BTreeSet<String>);
 
 impl Names {
     fn add_tokens(&mut self, tokens: TokenStream) {

@@ -13,7 +13,7 @@ use syn::{ImplItem, Item, ItemImpl};
 impl Items {
     /// Translates entry `k` if it is a function, a constant or an `impl` without an attribute, or
     /// a problem of the language.
-    pub fn translate(&mut self, k: usize, errors: &mut Errors) {
+    pub(crate) fn translate(&mut self, k: usize, errors: &mut Errors) {
         let entry = self.entries[k].clone();
         let mut item = match (&entry.source, entry.unmarked_impl()) {
             (Some(source), _) => (**source).clone(),
@@ -30,7 +30,7 @@ impl Items {
 
     /// Translates the members called `name` of the `impl` in entry `k`. The `impl` of a trait is
     /// translated whole.
-    pub fn translate_member(&mut self, k: usize, name: &str, errors: &mut Errors) {
+    pub(crate) fn translate_member(&mut self, k: usize, name: &str, errors: &mut Errors) {
         let Some(mut rest) = self.entries[k].unmarked_impl().cloned() else { return };
         if rest.trait_.is_some() {
             return self.translate(k, errors);
@@ -53,12 +53,12 @@ impl Items {
 
 impl Entry {
     /// Whether it is a problem of the language that is not translated yet.
-    pub fn is_deferred_problem(&self) -> bool {
+    pub(crate) fn is_deferred_problem(&self) -> bool {
         matches!(self.source.as_deref(), Some(Item::Trait(_)))
     }
 
     /// Its `impl`, if that has no attribute and is not translated.
-    pub fn unmarked_impl(&self) -> Option<&ItemImpl> {
+    pub(crate) fn unmarked_impl(&self) -> Option<&ItemImpl> {
         match &self.content {
             Content::Impl(block) if self.attributes.is_empty() => Some(block),
             _ => None,
@@ -67,7 +67,7 @@ impl Entry {
 }
 
 /// Whether this is a function or a constant of that name.
-pub fn is_called(member: &ImplItem, name: &str) -> bool {
+pub(crate) fn is_called(member: &ImplItem, name: &str) -> bool {
     match member {
         ImplItem::Fn(function) => function.sig.ident.unraw() == name,
         ImplItem::Const(constant) => constant.ident.unraw() == name,

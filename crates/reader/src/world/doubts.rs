@@ -12,7 +12,7 @@ use syn::ext::IdentExt;
 
 impl World<'_> {
     /// Reports the doubts about the items that the algorithms use so far.
-    pub fn report_doubts(&self) {
+    pub(crate) fn report_doubts(&self) {
         if (0..self.len()).all(|k| self.module(k).items.doubts.all.is_empty()) {
             return;
         }
@@ -70,7 +70,7 @@ impl World<'_> {
 
     /// Reports the functions that could hide a method of a value, in files of the crate that were
     /// not read.
-    pub fn report_unread_impls(&self) {
+    pub(crate) fn report_unread_impls(&self) {
         let files = self.files.borrow();
         let paths = files.iter().map(|file| Some(normalised(&absolute(&file.path).ok()?)));
         let Some(paths) = paths.collect::<Option<Vec<_>>>() else { return };

@@ -113,7 +113,7 @@ impl World<'_> {
     }
 
     /// The module called `name` inside this one.
-    pub fn child(&self, module: usize, name: &str) -> Option<usize> {
+    pub(crate) fn child(&self, module: usize, name: &str) -> Option<usize> {
         if module == HEARDOF {
             self.read_library(name);
         }
@@ -221,7 +221,7 @@ impl World<'_> {
     }
 
     /// The module around this one.
-    pub fn parent(&self, module: usize) -> Option<usize> {
+    pub(crate) fn parent(&self, module: usize) -> Option<usize> {
         let folder = match &self.module(module).home {
             Home::Inside(parent) => return Some(*parent),
             Home::Root => return None,
@@ -265,7 +265,7 @@ impl World<'_> {
     }
 
     /// This module and those around it, as far as they have been read.
-    pub fn ancestors(&self, module: usize) -> impl Iterator<Item = usize> {
+    pub(crate) fn ancestors(&self, module: usize) -> impl Iterator<Item = usize> {
         let parent = |module: usize| match &self.module(module).home {
             Home::Inside(parent) => Some(*parent),
             Home::Folder(folder) => self.known.borrow().get(folder).copied(),
@@ -283,7 +283,7 @@ impl World<'_> {
 
     /// The module that `crate` means in front of `name`. The file that was asked for is the root if
     /// no module around it declares it, and if it has a `main` or declares `name` itself.
-    pub fn root(&self, module: usize, name: Option<&str>) -> usize {
+    pub(crate) fn root(&self, module: usize, name: Option<&str>) -> usize {
         let mut root = module;
         while let Some(parent) = self.parent(root) {
             let here = self.module(root);
@@ -300,7 +300,7 @@ impl World<'_> {
     }
 
     /// Whether `parent` has a `mod` item for the file of `module`.
-    pub fn declares(&self, parent: usize, module: usize) -> bool {
+    pub(crate) fn declares(&self, parent: usize, module: usize) -> bool {
         let Some(path) = self.path(self.module(module).file) else { return false };
         let stem = if path.ends_with("mod.rs") {
             path.parent().and_then(Path::file_name)
@@ -315,7 +315,7 @@ impl World<'_> {
     }
 
     /// This module and all that it declares, at any depth. Their files are read.
-    pub fn descendants(&self, module: usize) -> Vec<usize> {
+    pub(crate) fn descendants(&self, module: usize) -> Vec<usize> {
         let (mut found, mut next) = (vec![module], 0);
         while let Some(&parent) = found.get(next) {
             let here = self.module(parent);
@@ -333,7 +333,7 @@ impl World<'_> {
     }
 
     /// This module and those that are written inside its file.
-    pub fn in_file(&self, module: usize) -> Vec<usize> {
+    pub(crate) fn in_file(&self, module: usize) -> Vec<usize> {
         let inner: Vec<usize> =
             self.module(module).children.borrow().values().flatten().copied().collect();
         let file = self.module(module).file;
@@ -345,7 +345,7 @@ impl World<'_> {
     }
 
     /// The path of a file, if so many were read.
-    pub fn path(&self, file: usize) -> Option<PathBuf> {
+    pub(crate) fn path(&self, file: usize) -> Option<PathBuf> {
         self.files.borrow().get(file).map(|f| f.path.clone())
     }
 }

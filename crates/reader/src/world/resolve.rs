@@ -22,7 +22,7 @@ const MAX_IMPORT_CHAIN: usize = 256;
 
 /// What has been resolved.
 #[derive(Default)]
-pub struct Cache {
+pub(crate) struct Cache {
     /// By module, number of the import and namespace. An import that is being resolved has `None`,
     /// which ends a cycle.
     imports: BTreeMap<(usize, usize, Space), Option<Meaning>>,
@@ -86,12 +86,12 @@ fn is_in_standard(outer: &str, name: &str, space: Space) -> bool {
 
 impl World<'_> {
     /// What `name` means in a module.
-    pub fn find(&self, module: usize, name: &str, space: Space) -> Option<Found> {
+    pub(crate) fn find(&self, module: usize, name: &str, space: Space) -> Option<Found> {
         self.lookup(module, module, name, space).map(|meaning| meaning.found)
     }
 
     /// What a path means. A private or ambiguous name in it is reported.
-    pub fn resolve(&self, module: usize, path: &Path, space: Space) -> Option<Found> {
+    pub(crate) fn resolve(&self, module: usize, path: &Path, space: Space) -> Option<Found> {
         let segments: Vec<Ident> = path.segments.iter().map(|s| s.ident.clone()).collect();
         let meaning = self.follow(module, path.leading_colon.is_some(), &segments, space)?;
         self.report_fault(module, path, &last_name(path), meaning.fault);
@@ -100,7 +100,7 @@ impl World<'_> {
 
     /// The name of the built-in type that a path means: a primitive type, `Option`, `String`, a
     /// collection, or a type of the language.
-    pub fn built_in_name(&self, module: usize, path: &Path) -> Option<String> {
+    pub(crate) fn built_in_name(&self, module: usize, path: &Path) -> Option<String> {
         let is_primitive = |name: &str| {
             name == "bool" || INTEGERS.contains(&name) || OTHER_NUMBERS.contains(&name)
         };
@@ -137,7 +137,7 @@ impl World<'_> {
     }
 
     /// Reports imports of a module that rustc would refuse, and names that it declares twice.
-    pub fn check_imports(&self, module: usize) {
+    pub(crate) fn check_imports(&self, module: usize) {
         const SPACES: [Space; 3] = [Space::Type, Space::Value, Space::Attribute];
         let here = self.module(module);
         let is_doubted = |name: &Ident| here.items.doubts.concern(&name.unraw().to_string());
@@ -448,7 +448,7 @@ impl World<'_> {
     }
 
     /// Whether `viewer` sees what `module` declares with this visibility.
-    pub fn is_visible(&self, visibility: &Visibility, module: usize, viewer: usize) -> bool {
+    pub(crate) fn is_visible(&self, visibility: &Visibility, module: usize, viewer: usize) -> bool {
         let scope = match visibility {
             Visibility::Public(_) => None,
             Visibility::Inherited => Some(module),

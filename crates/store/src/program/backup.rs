@@ -12,7 +12,7 @@ use std::time::Duration;
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Reports progress on standard error, so that standard output has only the result.
-pub fn fetch(admin: &Admin, file: &str) -> Result<(), OperationError> {
+pub(crate) fn fetch(admin: &Admin, file: &str) -> Result<(), OperationError> {
     let mut next_report = Deadline::after(PROGRESS_INTERVAL);
     let backup = admin.backup_with_progress(file, |bytes| {
         if next_report.remaining().is_none() {
@@ -29,12 +29,12 @@ pub fn fetch(admin: &Admin, file: &str) -> Result<(), OperationError> {
     Ok(())
 }
 
-pub fn verify(file: &str) -> Result<(), Error> {
+pub(crate) fn verify(file: &str) -> Result<(), Error> {
     println!("{file}: {}", describe(&Backup::verify(file)?));
     Ok(())
 }
 
-pub fn restore(file: &str, config: Config) -> Result<(), Error> {
+pub(crate) fn restore(file: &str, config: Config) -> Result<(), Error> {
     let restored = Builder::new(config).restore_machine(file, Store::default())?;
     println!("{file}: {}", describe(&restored.backup));
     println!(

@@ -11,7 +11,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 /// Reads the file. Paths in it are relative to its folder.
-pub fn read(path: &Path) -> Result<Settings, Error> {
+pub(crate) fn read(path: &Path) -> Result<Settings, Error> {
     let text = read_text(path).map_err(|source| Error::ReadConfig { path: path.into(), source })?;
     let file: File = toml::from_str(&text).map_err(|error| {
         let line = error

@@ -6,7 +6,7 @@ use std::io;
 use std::path::PathBuf;
 
 #[derive(Debug, thiserror::Error)]
-pub enum Error {
+pub(crate) enum Error {
     #[error("{0} is missing; --help shows an example")]
     Missing(&'static str),
     #[error("{option} {value}: expected {expected}")]
@@ -44,7 +44,7 @@ pub enum Error {
 
 /// Why a request to a running replica failed.
 #[derive(Debug, thiserror::Error)]
-pub enum RequestError {
+pub(crate) enum RequestError {
     #[error(transparent)]
     Membership(#[from] io::Error),
     #[error(transparent)]

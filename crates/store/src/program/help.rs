@@ -5,10 +5,10 @@
 use clap::Command;
 
 /// Help wraps at the width of the terminal, and at most at this many columns.
-pub const MAX_COLUMNS: usize = 100;
+pub(crate) const MAX_COLUMNS: usize = 100;
 
 /// The parser does not wrap the usage, so its lines have at most 80 columns.
-pub const USAGE: &str = "\
+pub(crate) const USAGE: &str = "\
 heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
                      [--storage FOLDER] [--timeout MILLISECONDS]
        heardof-store --config FILE [--id NUMBER] ..
@@ -28,7 +28,7 @@ heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
        heardof-store --certify FOLDER --peers ADDRESS,.. --clients ADDRESS,..
                      [--days DAYS]";
 
-pub const EPILOGUE: &str = "\
+pub(crate) const EPILOGUE: &str = "\
 Example, each in a terminal of its own:
   heardof-store --id 0 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 \\
       --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382 --storage data0
@@ -70,7 +70,7 @@ const COMMON_OPTIONS: [(&str, &str); 9] = [
 ];
 
 /// Reduces the help of `command` to the page of `-h`.
-pub fn shorten(command: Command) -> Command {
+pub(crate) fn shorten(command: Command) -> Command {
     command.override_usage(SHORT_USAGE).after_help(SHORT_EPILOGUE).mut_args(|option| {
         match COMMON_OPTIONS.iter().find(|(id, _)| option.get_id() == id) {
             Some((_, line)) => option.help(line).help_heading(None),

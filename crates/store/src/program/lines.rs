@@ -19,14 +19,14 @@ enum Line {
 }
 
 /// Lines on their way.
-pub struct Lines {
+pub(crate) struct Lines {
     queue: Sender<Line>,
     waiting: Arc<AtomicUsize>,
     lost: AtomicUsize,
 }
 
 impl Lines {
-    pub fn to(mut out: impl Write + Send + 'static) -> Lines {
+    pub(crate) fn to(mut out: impl Write + Send + 'static) -> Lines {
         let (queue, lines) = mpsc::channel();
         let waiting = Arc::new(AtomicUsize::new(0));
         let fewer = waiting.clone();
@@ -46,7 +46,7 @@ impl Lines {
     }
 
     /// Never waits. The line after some that were lost says how many.
-    pub fn put(&self, mut text: String) {
+    pub(crate) fn put(&self, mut text: String) {
         if self.waiting.load(Ordering::Relaxed) >= MOST {
             self.lost.fetch_add(1, Ordering::Relaxed);
             return;
@@ -61,7 +61,7 @@ impl Lines {
     }
 
     /// Waits until everything is written, unless the reader has stopped.
-    pub fn end(&self) {
+    pub(crate) fn end(&self) {
         let (all, is_written) = mpsc::channel();
         let _ = self.queue.send(Line::Last(all));
         let _ = is_written.recv_timeout(PATIENCE);

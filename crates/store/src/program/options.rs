@@ -14,7 +14,7 @@ use std::path::Path;
 
 /// What the program does.
 #[derive(Debug)]
-pub enum Task {
+pub(crate) enum Task {
     Serve {
         config: Config,
         start: Start,
@@ -54,7 +54,7 @@ pub enum Task {
 
 /// What the program asks of a running replica.
 #[derive(Debug)]
-pub enum Request {
+pub(crate) enum Request {
     Members,
     Remove { name: String },
     TransferLeader { name: String },
@@ -73,7 +73,7 @@ pub enum Request {
     max_term_width = help::MAX_COLUMNS,
     args_override_self = true
 )]
-pub struct Options {
+pub(crate) struct Options {
     /// A configuration file; options on the command line override it
     #[arg(long, value_name = "FILE")]
     config: Option<String>,
@@ -159,7 +159,10 @@ impl Options {
     /// A repeated option other than `--with` replaces the earlier one,
     /// a value may begin with a hyphen, and `--help`
     /// and `-h` win at any position.
-    pub fn read(arguments: &[OsString], version: &'static str) -> Result<Options, clap::Error> {
+    pub(crate) fn read(
+        arguments: &[OsString],
+        version: &'static str,
+    ) -> Result<Options, clap::Error> {
         let command = Options::command().version(version).no_binary_name(true);
         let mut command = command.mut_args(|option| {
             let has_value = option.get_action().takes_values();
@@ -179,13 +182,13 @@ impl Options {
     }
 
     /// A warning about an option that has no effect, and that the operator may rely on.
-    pub fn warning(&self) -> Option<&'static str> {
+    pub(crate) fn warning(&self) -> Option<&'static str> {
         (self.requests.remove.is_some() && self.requests.members.is_none())
             .then_some("--remove has no effect without --members")
     }
 
     /// Reads the files that the task needs, and validates the values that it uses.
-    pub fn task(self) -> Result<Task, Error> {
+    pub(crate) fn task(self) -> Result<Task, Error> {
         self.check_commands()?;
         let defaults =
             self.config.as_ref().map(|file| config::read(Path::new(file))).transpose()?;

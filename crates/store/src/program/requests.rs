@@ -6,7 +6,7 @@ use super::options::Request;
 use heardof_log::admin::Admin;
 use heardof_log::{Location, Members, Progress, Role};
 
-pub fn send(admin: &Admin, request: &Request) -> Result<(), RequestError> {
+pub(crate) fn send(admin: &Admin, request: &Request) -> Result<(), RequestError> {
     match request {
         Request::Members => {
             let progress = admin.progress()?;

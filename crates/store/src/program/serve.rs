@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Returns when the replica is stopped by a signal, is removed, or fails.
-pub fn serve(
+pub(crate) fn serve(
     config: Config,
     start: Start,
     listen: Listen,

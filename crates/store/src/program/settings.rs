@@ -10,7 +10,7 @@ use std::time::Duration;
 
 #[derive(clap::Args, Clone, Default, PartialEq, Eq, Debug)]
 #[command(next_help_heading = "The replica")]
-pub struct Settings {
+pub(crate) struct Settings {
     /// The index of this replica in the address lists, from 0
     #[arg(long, value_name = "NUMBER")]
     pub id: Option<String>,
@@ -59,7 +59,7 @@ pub struct Settings {
 /// The settings of a replica that only the command line has.
 #[derive(clap::Args, Clone, Copy, Debug)]
 #[command(next_help_heading = "The replica")]
-pub struct Flags {
+pub(crate) struct Flags {
     /// Run without --storage, and without the warning about that
     #[arg(long)]
     pub in_memory: bool,
@@ -71,14 +71,14 @@ pub struct Flags {
 
 /// The addresses that a replica binds in place of those that it advertises.
 #[derive(Debug)]
-pub struct Listen {
+pub(crate) struct Listen {
     pub peers: Option<Address>,
     pub clients: Option<Address>,
 }
 
 impl Settings {
     /// Takes the values that are not set from `defaults`.
-    pub fn or(self, defaults: Settings) -> Settings {
+    pub(crate) fn or(self, defaults: Settings) -> Settings {
         Settings {
             id: self.id.or(defaults.id),
             peers: self.peers.or(defaults.peers),
@@ -97,13 +97,13 @@ impl Settings {
     }
 
     /// The address lists alone.
-    pub fn replicas(&self) -> Result<Config, Error> {
+    pub(crate) fn replicas(&self) -> Result<Config, Error> {
         Config::parse(0, required("--peers", &self.peers)?, required("--clients", &self.clients)?)
             .map_err(Error::Replicas)
     }
 
     /// The configuration of this replica. One that joins or follows lists only itself, so it ignores `--id`.
-    pub fn replica(&self, start: &Start) -> Result<Config, Error> {
+    pub(crate) fn replica(&self, start: &Start) -> Result<Config, Error> {
         let defaults = self.replicas()?;
         let count = defaults.peer_addresses.len();
         let id = if *start == Start::Member { required("--id", &self.id)? } else { "0" };
@@ -125,14 +125,14 @@ impl Settings {
         })
     }
 
-    pub fn listen(&self) -> Result<Listen, Error> {
+    pub(crate) fn listen(&self) -> Result<Listen, Error> {
         Ok(Listen {
             peers: address("--listen-peers", &self.listen_peers)?,
             clients: address("--listen-clients", &self.listen_clients)?,
         })
     }
 
-    pub fn transfer_share(&self) -> Result<Option<u8>, Error> {
+    pub(crate) fn transfer_share(&self) -> Result<Option<u8>, Error> {
         let parse = |value: &String| {
             let percent = value.trim_end_matches('%').parse().ok().filter(|percent| *percent <= 90);
             percent.ok_or_else(|| Error::Value {
@@ -144,7 +144,7 @@ impl Settings {
         self.transfer_share.as_ref().map(parse).transpose()
     }
 
-    pub fn operators(&self) -> Result<Vec<String>, Error> {
+    pub(crate) fn operators(&self) -> Result<Vec<String>, Error> {
         let Some(list) = &self.operators else { return Ok(vec![]) };
         let names = list.split(',').map(str::trim).filter(|name| !name.is_empty());
         let names: Vec<String> = names.map(String::from).collect();
@@ -155,7 +155,7 @@ impl Settings {
         Ok(names)
     }
 
-    pub fn hold(&self) -> Result<Option<Release>, Error> {
+    pub(crate) fn hold(&self) -> Result<Option<Release>, Error> {
         let parse = |value: &String| {
             value
                 .parse()
@@ -165,7 +165,7 @@ impl Settings {
     }
 
     /// The content of the password file; empty without one.
-    pub fn secret(&self) -> Result<String, Error> {
+    pub(crate) fn secret(&self) -> Result<String, Error> {
         let Some(path) = &self.password else { return Ok(String::new()) };
         let text = read_text(Path::new(path))
             .map_err(|source| Error::ReadPassword { path: path.clone(), source })?;
@@ -176,11 +176,17 @@ impl Settings {
     }
 }
 
-pub fn required<'a>(option: &'static str, value: &'a Option<String>) -> Result<&'a str, Error> {
+pub(crate) fn required<'a>(
+    option: &'static str,
+    value: &'a Option<String>,
+) -> Result<&'a str, Error> {
     value.as_deref().ok_or(Error::Missing(option))
 }
 
-pub fn address(option: &'static str, value: &Option<String>) -> Result<Option<Address>, Error> {
+pub(crate) fn address(
+    option: &'static str,
+    value: &Option<String>,
+) -> Result<Option<Address>, Error> {
     value
         .as_ref()
         .map(|address| address.parse().map_err(|problem| Error::Address { option, problem }))

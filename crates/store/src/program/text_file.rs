@@ -7,7 +7,7 @@ use std::path::Path;
 ///
 /// # Errors
 /// If the file cannot be read or has another encoding, in which a password would be misread.
-pub fn read_text(path: &Path) -> io::Result<String> {
+pub(crate) fn read_text(path: &Path) -> io::Result<String> {
     let bytes = std::fs::read(path)?;
     let (text, _, is_malformed) = encoding_rs::UTF_8.decode(&bytes);
     if is_malformed {

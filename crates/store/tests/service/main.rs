@@ -1,5 +1,7 @@
 //! Real replicas in processes of their own, and what their clients see whatever happens.
 
+#![allow(unreachable_pub, reason = "a program exports nothing")]
+
 mod backup;
 mod behind;
 #[path = "../../../../fuzz/src/clients.rs"]

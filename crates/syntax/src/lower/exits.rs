@@ -27,7 +27,7 @@ const MAX_COPIED_NODES: usize = 4;
 const MAX_NESTING: usize = 200;
 
 /// The state of the pass.
-pub struct Exits {
+pub(crate) struct Exits {
     /// The last id of a variable or label.
     pub id: usize,
     /// The scope whose value is an `Outbox`, which no `Option` can hold.
@@ -56,7 +56,7 @@ enum Recorded {
 
 impl Exits {
     /// Removes the scopes, loops and exits of a body.
-    pub fn eliminate(&mut self, body: &mut Tree) {
+    pub(crate) fn eliminate(&mut self, body: &mut Tree) {
         body.rewrite(&mut |tree| match tree.head.as_str() {
             "scope" => *tree = self.close(&tree.word, tree.parts.remove(0)),
             "loop" => *tree = self.repeat(take(tree)),

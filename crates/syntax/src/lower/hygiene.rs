@@ -9,18 +9,18 @@ use super::tree::Tree;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The variable `name` of the binder `id`.
-pub fn tagged(name: &str, id: usize) -> String {
+pub(crate) fn tagged(name: &str, id: usize) -> String {
     format!("{name}#{id};")
 }
 
 /// The name of a variable as it is written.
-pub fn untagged(variable: &str) -> &str {
+pub(crate) fn untagged(variable: &str) -> &str {
     variable.split('#').next().unwrap_or(variable)
 }
 
 /// Replaces each mutable reference through which something may change by its place. The others stay
 /// copies: nothing else can change a place while it is borrowed.
-pub fn resolve_aliases(body: &mut Tree, aliases: &BTreeMap<String, Option<String>>) {
+pub(crate) fn resolve_aliases(body: &mut Tree, aliases: &BTreeMap<String, Option<String>>) {
     let mut roots: Vec<String> = vec![];
     body.walk(&mut |node| roots.extend(node.targets().map(|place| place.path()[0].to_string())));
     let mut places = BTreeMap::new();
@@ -43,7 +43,7 @@ fn substitute(tree: &mut Tree, places: &BTreeMap<String, Tree>) {
 }
 
 /// Makes an `Option` of each variable that is declared without a value.
-pub fn resolve_deferred(tree: &mut Tree, deferred: &BTreeSet<String>) {
+pub(crate) fn resolve_deferred(tree: &mut Tree, deferred: &BTreeSet<String>) {
     let is_deferred = |tree: &Tree| tree.is_atom() && deferred.contains(&tree.word);
     if is_deferred(tree) {
         *tree = Tree::new("method", "", "unwrap", vec![std::mem::take(tree)]);
@@ -56,7 +56,7 @@ pub fn resolve_deferred(tree: &mut Tree, deferred: &BTreeSet<String>) {
 }
 
 /// The text of `body` without tags.
-pub fn without_tags(body: &Tree) -> String {
+pub(crate) fn without_tags(body: &Tree) -> String {
     let mut scopes = Scopes::default();
     scopes.visit(body);
     let text = body.to_string();
@@ -82,11 +82,11 @@ pub fn without_tags(body: &Tree) -> String {
 
 const SEPARATORS: [char; 3] = [' ', '(', ')'];
 
-pub fn words(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(SEPARATORS)
 }
 
-pub fn is_tagged(word: &str) -> bool {
+pub(crate) fn is_tagged(word: &str) -> bool {
     word.contains('#') && word.ends_with(';')
 }
 

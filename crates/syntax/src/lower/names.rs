@@ -19,7 +19,7 @@ use syn::{ExprPath, Ident, Path, PathArguments, Type};
 
 /// What a path stands for.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Name {
+pub(crate) enum Name {
     /// `Some`
     Some,
     /// `None`
@@ -45,15 +45,15 @@ pub enum Name {
 }
 
 /// The types and traits of the standard library whose methods a path can name.
-pub const STANDARD_OWNERS: [&str; 10] =
+pub(crate) const STANDARD_OWNERS: [&str; 10] =
     ["Option", "Vec", "Set", "Map", "BTreeSet", "BTreeMap", "Pid", "Phase", "Clone", "Ord"];
 
 /// The functions of this type of std are called like those of the user's types, which may have the
 /// same name. Assembly tells them apart.
-pub const DURATION: &str = "Duration";
+pub(crate) const DURATION: &str = "Duration";
 
 /// Whether `name` is spelled like a variant of `Result`.
-pub fn is_result_variant(name: &str) -> bool {
+pub(crate) fn is_result_variant(name: &str) -> bool {
     matches!(name, "Ok" | "Err")
 }
 
@@ -63,30 +63,30 @@ const PRIMITIVE: &[&str] = &[
 ];
 
 /// Whether `name` is written like a type or a variant.
-pub fn camel(name: &str) -> bool {
+pub(crate) fn camel(name: &str) -> bool {
     name.starts_with(char::is_uppercase)
         && (name.chars().count() == 1 || name.contains(char::is_lowercase))
 }
 
 /// Whether `name` is written like a constant.
-pub fn constant(name: &str) -> bool {
+pub(crate) fn constant(name: &str) -> bool {
     name.contains(char::is_uppercase) && !name.contains(char::is_lowercase)
 }
 
 /// The segments of a path without arguments.
-pub fn segments(path: &Path) -> Vec<String> {
+pub(crate) fn segments(path: &Path) -> Vec<String> {
     path.segments.iter().map(|s| s.ident.unraw().to_string()).collect()
 }
 
 /// The path without type arguments.
-pub fn without_arguments(path: &Path) -> Path {
+pub(crate) fn without_arguments(path: &Path) -> Path {
     let mut path = path.clone();
     path.segments.iter_mut().for_each(|segment| segment.arguments = PathArguments::None);
     path
 }
 
 /// The path of a type, without arguments.
-pub fn path_of(ty: &Type) -> Option<Path> {
+pub(crate) fn path_of(ty: &Type) -> Option<Path> {
     match ty {
         Type::Paren(ty) => path_of(&ty.elem),
         Type::Group(ty) => path_of(&ty.elem),
@@ -96,12 +96,12 @@ pub fn path_of(ty: &Type) -> Option<Path> {
 }
 
 /// Whether the last name of a path is written like a type.
-pub fn is_type(path: &Path) -> bool {
+pub(crate) fn is_type(path: &Path) -> bool {
     segments(path).last().is_some_and(|name| name.starts_with(char::is_uppercase))
 }
 
 /// The path without its last segment.
-pub fn parent(path: &Path) -> Path {
+pub(crate) fn parent(path: &Path) -> Path {
     Path {
         leading_colon: path.leading_colon,
         segments: path.segments.iter().take(path.segments.len() - 1).cloned().collect(),
@@ -144,7 +144,7 @@ pub fn visible_path(hidden: &Path) -> Path {
 
 /// A function of the standard library that the subset knows.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Standard {
+pub(crate) enum Standard {
     /// `Default::default`, `T::default`, `<T>::default`
     Default,
     /// `u64::from`, `usize::max`: the type and the function.
@@ -154,7 +154,7 @@ pub enum Standard {
 }
 
 /// The function of the standard library that a path stands for.
-pub fn standard(e: &ExprPath) -> Option<Standard> {
+pub(crate) fn standard(e: &ExprPath) -> Option<Standard> {
     const FUNCTIONS: [&str; 8] = [
         "cmp::min",
         "cmp::max",
@@ -215,7 +215,7 @@ impl Constructor {
 }
 
 /// A path is a variant if its last two segments are in camel case.
-pub fn constructor(path: &Path) -> Constructor {
+pub(crate) fn constructor(path: &Path) -> Constructor {
     match segments(path).as_slice() {
         [.., owner, name] if owner != "Option" && camel(owner) && camel(name) => {
             Constructor::Variant(owner.clone(), name.clone())
@@ -227,7 +227,7 @@ pub fn constructor(path: &Path) -> Constructor {
 }
 
 /// What an expression path stands for. Variables are not considered here.
-pub fn classify(e: &ExprPath) -> Name {
+pub(crate) fn classify(e: &ExprPath) -> Name {
     if e.qself.is_some() {
         return Name::Qualified;
     }

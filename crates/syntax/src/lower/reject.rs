@@ -7,7 +7,7 @@ use heardof_builtins::missing;
 use syn::{BinOp, Expr, Lit, Macro};
 
 /// A message and its hint.
-pub type Words = (String, String);
+pub(crate) type Words = (String, String);
 
 fn words(message: impl Into<String>, help: impl Into<String>) -> Words {
     (message.into(), help.into())
@@ -26,7 +26,7 @@ fn outside_with_recipe(what: &str, help: &str) -> Words {
 }
 
 /// A kind of expression that is never accepted, or not where it stands.
-pub fn expression(e: &Expr) -> Words {
+pub(crate) fn expression(e: &Expr) -> Words {
     match e {
         Expr::While(_) | Expr::Loop(_) => outside_with_recipe(
             "`while` and `loop` are",
@@ -49,7 +49,7 @@ pub fn expression(e: &Expr) -> Words {
 }
 
 /// A literal that is no natural number and no truth value.
-pub fn literal(lit: &Lit) -> Words {
+pub(crate) fn literal(lit: &Lit) -> Words {
     match lit {
         Lit::Float(_) => outside(
             "floating point is",
@@ -63,7 +63,7 @@ pub fn literal(lit: &Lit) -> Words {
 }
 
 /// A macro.
-pub fn macro_call(mac: &Macro) -> Words {
+pub(crate) fn macro_call(mac: &Macro) -> Words {
     let name = mac.path.segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
     let help = match name.as_str() {
         "println" | "print" | "eprintln" | "eprint" | "dbg" | "trace" | "debug" | "info"
@@ -78,7 +78,7 @@ pub fn macro_call(mac: &Macro) -> Words {
 }
 
 /// A change of what is not a mutable place.
-pub fn place(message: impl Into<String>) -> Words {
+pub(crate) fn place(message: impl Into<String>) -> Words {
     words(
         message,
         "change a field of the state, a variable declared by `let mut`, or what a `&mut` points to",
@@ -86,7 +86,7 @@ pub fn place(message: impl Into<String>) -> Words {
 }
 
 /// A change of the variable `name` where no variable from outside may change.
-pub fn frozen(name: &str) -> Words {
+pub(crate) fn frozen(name: &str) -> Words {
     words(
         format!("`{name}` changes inside a closure, a debug assertion or a guard of alternatives"),
         "change it in a statement, `for` loop or `if let`; a closure in a variable needs `let mut`",
@@ -94,7 +94,7 @@ pub fn frozen(name: &str) -> Words {
 }
 
 /// A mutable reference, or an option of one, where its place cannot be followed.
-pub fn mutable_value() -> Words {
+pub(crate) fn mutable_value() -> Words {
     words(
         "a mutable reference as a value is outside the subset",
         with_loops_recipe(
@@ -105,7 +105,7 @@ pub fn mutable_value() -> Words {
 }
 
 /// An iterator over mutable references that is not the source of a loop.
-pub fn mutable_iterator() -> Words {
+pub(crate) fn mutable_iterator() -> Words {
     words(
         "this use of an iterator over mutable references is outside the subset",
         "loop over it with `for`; to read only, write `iter()`",
@@ -113,7 +113,7 @@ pub fn mutable_iterator() -> Words {
 }
 
 /// A closure that is neither called nor an argument of an operation.
-pub fn closure_value() -> Words {
+pub(crate) fn closure_value() -> Words {
     words(
         "a closure as a value is outside the subset",
         "bind it with `let f = |x| ..;` and call it, or pass it to a method of the language: \
@@ -122,7 +122,7 @@ pub fn closure_value() -> Words {
 }
 
 /// A method with so many arguments that is certainly neither of the language nor the user's.
-pub fn method(name: &str, takes_closure: bool, arguments: usize) -> Option<Words> {
+pub(crate) fn method(name: &str, takes_closure: bool, arguments: usize) -> Option<Words> {
     if name == "component" {
         return Some(composition());
     }
@@ -147,7 +147,7 @@ pub fn method(name: &str, takes_closure: bool, arguments: usize) -> Option<Words
 }
 
 /// A path, not called, that is no variable and no value of the subset.
-pub fn path(name: &Name) -> Words {
+pub(crate) fn path(name: &Name) -> Words {
     match name {
         Name::Constant(name) => words(
             format!("the constant `{name}` is outside the subset: the tools cannot read its value"),
@@ -173,7 +173,7 @@ fn function_value() -> Words {
 }
 
 /// A call of something that is not a helper.
-pub fn callee(name: &Name) -> Words {
+pub(crate) fn callee(name: &Name) -> Words {
     match name {
         Name::Associated(_, function) if builtins::COMPOSITION.contains(&function.as_str()) => {
             composition()
@@ -206,7 +206,7 @@ pub fn callee(name: &Name) -> Words {
 }
 
 /// A call of an algorithm's function where the tools do not follow it.
-pub fn composition() -> Words {
+pub(crate) fn composition() -> Words {
     words(
         "this use of an algorithm is outside the subset",
         "declare a `Component`, or call `init`, `send`, `update` and `ready` of another algorithm \
@@ -215,7 +215,7 @@ pub fn composition() -> Words {
 }
 
 /// `+` for `+=`; `None` for an operator that assigns nothing.
-pub fn compound(op: &BinOp) -> Option<&'static str> {
+pub(crate) fn compound(op: &BinOp) -> Option<&'static str> {
     Some(match op {
         BinOp::AddAssign(_) => "+",
         BinOp::SubAssign(_) => "-",

@@ -6,20 +6,20 @@ use crate::sexp::{list, plain, quoted};
 use proc_macro2::Span;
 
 /// Marks a receiver or an argument that the call may change.
-pub const CHANGEABLE: &str = ".&mut";
+pub(crate) const CHANGEABLE: &str = ".&mut";
 /// Marks an argument that is a mutable reference, but that the call must not change.
-pub const UNCHANGEABLE: &str = ".&mut-part";
+pub(crate) const UNCHANGEABLE: &str = ".&mut-part";
 /// Marks an argument that is a mutable reference to a mutable reference.
-pub const NESTED: &str = ".nested";
+pub(crate) const NESTED: &str = ".nested";
 /// The type of an array literal. Inference needs it only to refuse a default, which would be an
 /// empty sequence.
-pub const ARRAY: &str = "[_; _]";
+pub(crate) const ARRAY: &str = "[_; _]";
 /// The variable of [`Step::check`].
-pub const CHECKED: &str = "__checked";
+pub(crate) const CHECKED: &str = "__checked";
 
 /// What precedes an expression, as a statement or as a conjunct of a condition.
 #[derive(Clone)]
-pub enum Step {
+pub(crate) enum Step {
     /// A pattern, and the value that it binds.
     Bind(String, String),
     /// An expression that is evaluated for its effects.
@@ -30,12 +30,12 @@ pub enum Step {
 
 impl Step {
     /// Evaluates `value` only to see whether it panics. The fingerprint leaves this variable out.
-    pub fn check(value: String) -> Step {
+    pub(crate) fn check(value: String) -> Step {
         Step::Bind(CHECKED.into(), value)
     }
 
     /// The step where its pattern is irrefutable.
-    pub fn statement(&self, at: Span) -> String {
+    pub(crate) fn statement(&self, at: Span) -> String {
         match self {
             Step::Bind(pattern, value) => list("let", at, [pattern, value]),
             Step::Run(effect) => effect.clone(),
@@ -43,7 +43,7 @@ impl Step {
         }
     }
 
-    pub fn conjunct(&self, at: Span) -> String {
+    pub(crate) fn conjunct(&self, at: Span) -> String {
         match self {
             Step::Bind(pattern, value) => list("letc", at, [pattern, value]),
             Step::Run(effect) => list("letc", at, ["_", effect]),
@@ -53,12 +53,12 @@ impl Step {
 }
 
 /// `value` after the steps.
-pub fn preceded(at: Span, steps: &[Step], value: String) -> String {
+pub(crate) fn preceded(at: Span, steps: &[Step], value: String) -> String {
     sequence(at, steps.iter().map(|step| step.statement(at)).chain([value]).collect())
 }
 
 /// The condition that all steps succeed.
-pub fn conjunction(at: Span, steps: &[Step]) -> String {
+pub(crate) fn conjunction(at: Span, steps: &[Step]) -> String {
     steps
         .iter()
         .map(|step| step.conjunct(at))
@@ -67,70 +67,70 @@ pub fn conjunction(at: Span, steps: &[Step]) -> String {
 }
 
 /// A block; one statement is itself.
-pub fn sequence(at: Span, mut statements: Vec<String>) -> String {
+pub(crate) fn sequence(at: Span, mut statements: Vec<String>) -> String {
     if statements.len() == 1 { statements.remove(0) } else { list("block", at, statements) }
 }
 
-pub fn unit(at: Span) -> String {
+pub(crate) fn unit(at: Span) -> String {
     list("unit", at, [""; 0])
 }
 
-pub fn none(at: Span) -> String {
+pub(crate) fn none(at: Span) -> String {
     list("variant", at, ["None", "()"])
 }
 
-pub fn some(at: Span, value: &str) -> String {
+pub(crate) fn some(at: Span, value: &str) -> String {
     list("variant", at, ["Some", &format!("((0 {value}))")])
 }
 
-pub fn some_pattern(inner: &str) -> String {
+pub(crate) fn some_pattern(inner: &str) -> String {
     plain("pv", ["Some", &format!("((0 {inner}))")])
 }
 
-pub fn choice(at: Span, condition: &str, then: &str, otherwise: &str) -> String {
+pub(crate) fn choice(at: Span, condition: &str, then: &str, otherwise: &str) -> String {
     list("if", at, [condition, then, otherwise])
 }
 
-pub fn op(at: Span, symbol: &str, left: &str, right: &str) -> String {
+pub(crate) fn op(at: Span, symbol: &str, left: &str, right: &str) -> String {
     list("op", at, [symbol, left, right])
 }
 
-pub fn call(at: Span, name: &str, arguments: &[&str]) -> String {
+pub(crate) fn call(at: Span, name: &str, arguments: &[&str]) -> String {
     list("call", at, [name].iter().chain(arguments))
 }
 
 /// The receiver is the first operand.
-pub fn method(at: Span, name: &str, operands: &[&str]) -> String {
+pub(crate) fn method(at: Span, name: &str, operands: &[&str]) -> String {
     list("method", at, [name].iter().chain(operands))
 }
 
 /// A closure with one parameter.
-pub fn lambda(at: Span, parameter: &str, body: &str) -> String {
+pub(crate) fn lambda(at: Span, parameter: &str, body: &str) -> String {
     list("lam", at, [&format!("({parameter})"), body])
 }
 
-pub fn changeable(at: Span, place: &str) -> String {
+pub(crate) fn changeable(at: Span, place: &str) -> String {
     list("ascribe", at, [&quoted(CHANGEABLE), place])
 }
 
 /// Whether the text has a `return`, `?`, `break` or `continue`.
-pub fn has_exit(text: &str) -> bool {
+pub(crate) fn has_exit(text: &str) -> bool {
     text.contains("(exit@")
 }
 
 /// Whether evaluating the text may change a variable or leave the function.
-pub fn has_effects(text: &str) -> bool {
+pub(crate) fn has_effects(text: &str) -> bool {
     has_exit(text) || text.contains("(set@") || text.contains(&quoted(CHANGEABLE))
 }
 
 /// Whether a place is a variable or its fields, so that nothing in it is evaluated.
-pub fn is_fixed(place: &str) -> bool {
+pub(crate) fn is_fixed(place: &str) -> bool {
     !place.contains("(index@") && !place.contains("(method@")
 }
 
 /// Evaluates `place` before the steps from `start` on, if they may exit. Rust has checked its bounds
 /// by then.
-pub fn check_before_exit(at: Span, place: &str, start: usize, steps: &mut Vec<Step>) {
+pub(crate) fn check_before_exit(at: Span, place: &str, start: usize, steps: &mut Vec<Step>) {
     if !is_fixed(place) && steps[start..].iter().any(|step| has_exit(&step.statement(at))) {
         steps.insert(start, Step::check(place.to_string()));
     }

@@ -20,11 +20,11 @@ const MAX_DEPTH: usize = 400;
 /// The head of a name or a literal.
 const ATOM: &str = "";
 /// The head of `(FIELD EXPR)` in a struct or a variant.
-pub const FIELD_VALUE: &str = "field-value";
+pub(crate) const FIELD_VALUE: &str = "field-value";
 
 /// An expression or an arm.
 #[derive(Clone, Default)]
-pub struct Tree {
+pub(crate) struct Tree {
     pub head: String,
     /// `@line:column`, or nothing.
     pub at: String,
@@ -39,15 +39,15 @@ pub struct Tree {
 
 impl Tree {
     /// `None` if the text nests too deep.
-    pub fn parse(text: &str) -> Option<Tree> {
+    pub(crate) fn parse(text: &str) -> Option<Tree> {
         (sexp::depth(text) <= MAX_DEPTH).then(|| Reader(text).tree())
     }
 
-    pub fn atom(word: &str) -> Tree {
+    pub(crate) fn atom(word: &str) -> Tree {
         Tree { word: word.to_string(), ..Tree::default() }
     }
 
-    pub fn new(head: &str, at: &str, word: &str, parts: Vec<Tree>) -> Tree {
+    pub(crate) fn new(head: &str, at: &str, word: &str, parts: Vec<Tree>) -> Tree {
         Tree {
             head: head.to_string(),
             at: at.to_string(),
@@ -57,42 +57,42 @@ impl Tree {
         }
     }
 
-    pub fn some(at: &str, value: Tree) -> Tree {
+    pub(crate) fn some(at: &str, value: Tree) -> Tree {
         Tree::new("variant", at, "Some", vec![Tree::new(FIELD_VALUE, "", "0", vec![value])])
     }
 
-    pub fn is_atom(&self) -> bool {
+    pub(crate) fn is_atom(&self) -> bool {
         self.head == ATOM
     }
 
-    pub fn is(&self, head: &str, word: &str) -> bool {
+    pub(crate) fn is(&self, head: &str, word: &str) -> bool {
         self.head == head && self.word == word
     }
 
     /// Whether it is a place with the mark that a call may change it.
-    pub fn is_changeable(&self) -> bool {
+    pub(crate) fn is_changeable(&self) -> bool {
         self.head == "ascribe" && self.word.trim_matches('"') == CHANGEABLE
     }
 
     /// Whether some node at or below this one satisfies `test`.
-    pub fn any(&self, test: &impl Fn(&Tree) -> bool) -> bool {
+    pub(crate) fn any(&self, test: &impl Fn(&Tree) -> bool) -> bool {
         test(self) || self.parts.iter().any(|part| part.any(test))
     }
 
     /// Calls `visit` on every node, parents first.
-    pub fn walk<'a>(&'a self, visit: &mut impl FnMut(&'a Tree)) {
+    pub(crate) fn walk<'a>(&'a self, visit: &mut impl FnMut(&'a Tree)) {
         visit(self);
         self.parts.iter().for_each(|part| part.walk(visit));
     }
 
     /// Calls `change` on every node, children first.
-    pub fn rewrite(&mut self, change: &mut impl FnMut(&mut Tree)) {
+    pub(crate) fn rewrite(&mut self, change: &mut impl FnMut(&mut Tree)) {
         self.parts.iter_mut().for_each(|part| part.rewrite(change));
         change(self);
     }
 
     /// Whether control never reaches its end.
-    pub fn diverges(&self) -> bool {
+    pub(crate) fn diverges(&self) -> bool {
         match self.head.as_str() {
             "exit" => true,
             "call" => self.word == "$panic",
@@ -104,7 +104,7 @@ impl Tree {
     }
 
     /// The variable of a place, and its fields up to the first step that is no field.
-    pub fn path(&self) -> Vec<&str> {
+    pub(crate) fn path(&self) -> Vec<&str> {
         fn steps(place: &Tree) -> (Vec<&str>, bool) {
             let Some(base) = place.parts.first() else { return (vec![&place.word], true) };
             let (mut path, is_exact) = steps(base);
@@ -117,12 +117,12 @@ impl Tree {
     }
 
     /// Whether the two places may share a part.
-    pub fn overlaps(&self, other: &Tree) -> bool {
+    pub(crate) fn overlaps(&self, other: &Tree) -> bool {
         self.path().iter().zip(other.path()).all(|(a, b)| *a == b)
     }
 
     /// The places that this node itself assigns to, or lets a call change.
-    pub fn targets(&self) -> impl Iterator<Item = &Tree> {
+    pub(crate) fn targets(&self) -> impl Iterator<Item = &Tree> {
         self.parts
             .iter()
             .enumerate()
@@ -131,13 +131,13 @@ impl Tree {
     }
 
     /// Whether evaluating it may change a part of `place`.
-    pub fn may_change(&self, place: &Tree) -> bool {
+    pub(crate) fn may_change(&self, place: &Tree) -> bool {
         self.any(&|node| node.targets().any(|target| target.overlaps(place)))
     }
 }
 
 /// Whether evaluating `text` may change a part of `place`.
-pub fn may_change(text: &str, place: &str) -> bool {
+pub(crate) fn may_change(text: &str, place: &str) -> bool {
     Tree::parse(text).zip(Tree::parse(place)).is_some_and(|(tree, place)| tree.may_change(&place))
 }
 

@@ -7,7 +7,7 @@ use super::source::of_state;
 use crate::dice::Dice;
 
 /// The name of a property that holds however the levels were drawn, unless a function panics.
-pub const TRUE_BY_CONSTRUCTION: &str = "passes";
+pub(crate) const TRUE_BY_CONSTRUCTION: &str = "passes";
 
 const PRELUDE: &str = "use heardof::components::*;\nuse heardof::prelude::*;\n";
 const BYZANTINE: &str = "fn faults(_q: &Q) -> Faults { Faults::Byzantine { at_most: 1 } }";
@@ -68,7 +68,7 @@ struct Generator<'a> {
 }
 
 /// A file whose first algorithm is the outermost level. Successive numbers have other themes.
-pub fn file(number: u64, dice: &mut Dice) -> String {
+pub(crate) fn file(number: u64, dice: &mut Dice) -> String {
     let themes = [Theme::Panics, Theme::Forgeries, Theme::Operands, Theme::Nesting];
     let theme = themes[number as usize % themes.len()];
     let is_byzantine = theme.has(Theme::Forgeries, dice);

@@ -46,7 +46,7 @@ const ASSUMPTIONS: [&[&str]; 4] = [&INPUTS, &SIZES, &NETWORKS, &NETWORKS];
 
 /// A marked function of a component, or several that stand and fall together.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Claim {
+pub(crate) enum Claim {
     State(&'static str),
     Irrevocable,
     Terminates,
@@ -54,7 +54,7 @@ pub enum Claim {
     Auxiliary(&'static str),
 }
 
-pub struct Inner {
+pub(crate) struct Inner {
     code: String,
     assumptions: [&'static str; 4],
     /// The names of the functions of claim k end in `_k`.
@@ -62,7 +62,7 @@ pub struct Inner {
 }
 
 impl Inner {
-    pub fn new(dice: &mut Dice) -> Inner {
+    pub(crate) fn new(dice: &mut Dice) -> Inner {
         let names = &["First", "Second"][..1 + usize::from(dice.percent(30))];
         let rounds: String = names.iter().map(|name| inner_round(dice, name)).collect();
         let code = format!(
@@ -87,12 +87,12 @@ impl Process for Inner {{
     }
 
     /// A file whose first algorithm is this one.
-    pub fn file(&self) -> String {
+    pub(crate) fn file(&self) -> String {
         format!("{PRELUDE}{}", self.items())
     }
 
     /// A file whose first algorithm contains this one.
-    pub fn inside_outer(&self, dice: &mut Dice) -> String {
+    pub(crate) fn inside_outer(&self, dice: &mut Dice) -> String {
         let mut assumptions = self.assumptions;
         for (own, table) in assumptions.iter_mut().zip(ASSUMPTIONS) {
             *own = mostly(dice, own, table);
@@ -142,7 +142,7 @@ fn mostly<'a>(dice: &mut Dice, usual: &'a str, others: &[&'a str]) -> &'a str {
     if dice.percent(80) { usual } else { dice.one_of::<&str>(others) }
 }
 
-pub fn of_state(mark: &str, name: &str, body: &str) -> String {
+pub(crate) fn of_state(mark: &str, name: &str, body: &str) -> String {
     format!("#[{mark}] pub fn {name}(s: &System<Self>) -> bool {{ {body} }}\n")
 }
 

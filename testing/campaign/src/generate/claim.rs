@@ -6,7 +6,7 @@ use crate::dice::Dice;
 use std::fmt::Write;
 
 /// The `#[spec]` block.
-pub fn spec(shape: &Shape, dice: &mut Dice, out: &mut String) {
+pub(crate) fn spec(shape: &Shape, dice: &mut Dice, out: &mut String) {
     let _ = writeln!(out, "#[spec]\nimpl {NAME} {{");
     let mut function = |attribute: &str, name: &str, arguments: &str, body: &str| {
         let _ = write!(

@@ -4,7 +4,7 @@ use crate::dice::Dice;
 
 /// The type of an expression.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Type {
+pub(crate) enum Type {
     Bool,
     Count,
     Word,
@@ -16,7 +16,7 @@ pub enum Type {
 }
 
 /// What a field or a message may be.
-pub const TYPES: [Type; 8] = [
+pub(crate) const TYPES: [Type; 8] = [
     Type::Bool,
     Type::Count,
     Type::Word,
@@ -29,7 +29,7 @@ pub const TYPES: [Type; 8] = [
 
 impl Type {
     /// As Rust writes it.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Type::Bool => "bool",
             Type::Count => "usize",
@@ -42,7 +42,7 @@ impl Type {
         }
     }
     /// What an option has in it.
-    pub fn inside(self) -> Option<Type> {
+    pub(crate) fn inside(self) -> Option<Type> {
         match self {
             Type::MaybeBool => Some(Type::Bool),
             Type::MaybeCount => Some(Type::Count),
@@ -54,7 +54,7 @@ impl Type {
 
 /// What can be named.
 #[derive(Clone, Default, Debug)]
-pub struct Scope {
+pub(crate) struct Scope {
     /// Places and calls by their type.
     pub atoms: Vec<(Type, String)>,
     /// The type of the messages in `mailbox`.
@@ -65,7 +65,7 @@ pub struct Scope {
 
 impl Scope {
     /// The same with one more name.
-    pub fn with(&self, ty: Type, name: impl Into<String>) -> Scope {
+    pub(crate) fn with(&self, ty: Type, name: impl Into<String>) -> Scope {
         let mut scope = self.clone();
         scope.atoms.push((ty, name.into()));
         scope.depth += 1;
@@ -77,7 +77,7 @@ impl Scope {
 }
 
 /// In parentheses where a method is called on it.
-pub fn tight(text: &str) -> String {
+pub(crate) fn tight(text: &str) -> String {
     let mut depth = 0i32;
     let loose = |c: char| {
         depth += i32::from("([{".contains(c)) - i32::from(")]}".contains(c));
@@ -91,7 +91,7 @@ pub fn tight(text: &str) -> String {
 }
 
 /// An expression: it can be moved from.
-pub fn value(dice: &mut Dice, scope: &Scope, ty: Type, depth: usize) -> String {
+pub(crate) fn value(dice: &mut Dice, scope: &Scope, ty: Type, depth: usize) -> String {
     if depth == 0 || dice.percent(25) {
         return atom(dice, scope, ty);
     }
@@ -142,7 +142,7 @@ fn atom(dice: &mut Dice, scope: &Scope, ty: Type) -> String {
 }
 
 /// Something that is true or false and has a name, else anything.
-pub fn known_truth(dice: &mut Dice, scope: &Scope) -> String {
+pub(crate) fn known_truth(dice: &mut Dice, scope: &Scope) -> String {
     if names(scope, Type::Bool) {
         atom(dice, scope, Type::Bool)
     } else {
@@ -159,7 +159,7 @@ fn names(scope: &Scope, ty: Type) -> bool {
 const COMPARED: [Type; 6] =
     [Type::Count, Type::Word, Type::MaybeCount, Type::MaybeWord, Type::MaybeBool, Type::Pid];
 
-pub fn compared(dice: &mut Dice, scope: &Scope, less: usize) -> String {
+pub(crate) fn compared(dice: &mut Dice, scope: &Scope, less: usize) -> String {
     let known: Vec<Type> = COMPARED.into_iter().filter(|ty| names(scope, *ty)).collect();
     let ty = if known.is_empty() || dice.percent(30) { Type::Count } else { *dice.one_of(&known) };
     let operators: &[&str] =
@@ -329,7 +329,7 @@ fn guarded(dice: &mut Dice, scope: &Scope, less: usize) -> String {
 }
 
 /// A number that counts in two places.
-pub fn twice(dice: &mut Dice, scope: &Scope) -> Option<String> {
+pub(crate) fn twice(dice: &mut Dice, scope: &Scope) -> Option<String> {
     let (a, b) = (atom(dice, scope, Type::Count), atom(dice, scope, Type::Count));
     let a = other_than(&b, a, Type::Count, dice);
     let (factor, method) = (

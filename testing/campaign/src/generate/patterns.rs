@@ -22,7 +22,7 @@ const RELATING: [&str; 5] = [
 ];
 
 /// The `#[spec]` block.
-pub fn spec(shape: &Shape, dice: &mut Dice, out: &mut String) {
+pub(crate) fn spec(shape: &Shape, dice: &mut Dice, out: &mut String) {
     let mut claims = Claims { shape, dice, helpers: String::new() };
     let mut functions = vec![];
     for k in 0..CLAIMS {

@@ -7,7 +7,7 @@ use std::fmt::Write;
 
 /// The statements and claims that belong together, besides random ones.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Theme {
+pub(crate) enum Theme {
     /// Nothing.
     None,
     /// A field is set where two facts meet that seem to exclude each other, and the claim is that
@@ -59,7 +59,7 @@ fn is_ordered(scope: &Scope) -> bool {
 }
 
 impl Theme {
-    pub fn random(dice: &mut Dice) -> Theme {
+    pub(crate) fn random(dice: &mut Dice) -> Theme {
         match dice.below(23) / 2 {
             0..=2 => Theme::None,
             3..=6 => Theme::Never,
@@ -74,11 +74,11 @@ impl Theme {
         }
     }
     /// Whether nothing else is claimed.
-    pub fn is_alone(self) -> bool {
+    pub(crate) fn is_alone(self) -> bool {
         matches!(self, Theme::Decides { alone: true, .. } | Theme::Outputs(_) | Theme::InStep)
     }
     /// Its fields: name, type, and value at the start.
-    pub fn fields(self) -> &'static [(&'static str, &'static str, &'static str)] {
+    pub(crate) fn fields(self) -> &'static [(&'static str, &'static str, &'static str)] {
         match self {
             Theme::None => &[],
             Theme::Never => &[("seen", "bool", "false"), ("best", "Option<usize>", "None")],
@@ -91,7 +91,7 @@ impl Theme {
         }
     }
     /// The functions of the process that belong to it.
-    pub fn process(self) -> &'static str {
+    pub(crate) fn process(self) -> &'static str {
         match self {
             Theme::Decides { halts: true, .. } => {
                 "    const TRANSFERABLE: bool = false;\n    fn halted(&self) -> bool {\n        \
@@ -102,7 +102,7 @@ impl Theme {
     }
     /// Its statement at the beginning of `update` of the first round, where a process speaks `when`
     /// this is so.
-    pub fn statement(self, dice: &mut Dice, scope: &Scope, when: &str, out: &mut String) {
+    pub(crate) fn statement(self, dice: &mut Dice, scope: &Scope, when: &str, out: &mut String) {
         let _ = match self {
             Theme::None => Ok(()),
             Theme::InStep => {
@@ -170,7 +170,7 @@ impl Theme {
         };
     }
     /// Its claims: attribute, name, arguments and text.
-    pub fn claims(
+    pub(crate) fn claims(
         self,
         dice: &mut Dice,
     ) -> Vec<(&'static str, &'static str, &'static str, &'static str)> {

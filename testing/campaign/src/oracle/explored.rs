@@ -24,7 +24,7 @@ const ILL_TYPED: &str = "a value of the wrong sort";
 
 /// Something that explorations show to be false, or without a result.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Broken {
+pub(crate) struct Broken {
     /// The claim or the function.
     pub name: String,
     /// Whether it has no result, rather than being false.
@@ -45,7 +45,7 @@ const FIRST: &[&str] = &["initial/"];
 
 /// What explorations show.
 #[derive(Default, Debug)]
-pub struct Explored {
+pub(crate) struct Explored {
     /// Violations, and functions without a result.
     pub broken: BTreeSet<Broken>,
 }
@@ -54,7 +54,7 @@ pub struct Explored {
 const LARGE: u64 = 1 << 32;
 
 /// Whether a text has numbers with which counts may pass 2^64.
-pub fn is_large(algorithm: &Algorithm) -> bool {
+pub(crate) fn is_large(algorithm: &Algorithm) -> bool {
     let large = |e: &Expr| matches!(e.node, ExprNode::Nat(k) if k >= LARGE);
     algorithm.all_functions().any(|f| f.body.as_ref().is_ok_and(|body| body.any(&large)))
 }
@@ -71,7 +71,7 @@ fn is_of_a_step(algorithm: &Algorithm, name: &str) -> bool {
 }
 
 /// Explores with up to three processes, both ways.
-pub fn explored(algorithm: &Algorithm, findings: &mut Findings) -> Explored {
+pub(crate) fn explored(algorithm: &Algorithm, findings: &mut Findings) -> Explored {
     let machine = Interpreted::new(algorithm.clone());
     let program = match Program::new(algorithm) {
         Ok(program) => program,

@@ -18,7 +18,11 @@ const ROUNDS: usize = 12;
 
 /// Simulates a text whose invariants and definedness are proved, and of whose properties those that
 /// `is_proved` accepts.
-pub fn simulated(algorithm: &Algorithm, is_proved: &dyn Fn(&str) -> bool, findings: &mut Findings) {
+pub(crate) fn simulated(
+    algorithm: &Algorithm,
+    is_proved: &dyn Fn(&str) -> bool,
+    findings: &mut Findings,
+) {
     let mut algorithm = algorithm.clone();
     algorithm.specs.retain(|spec| match spec.kind {
         SpecKind::Property => is_proved(&spec.name),

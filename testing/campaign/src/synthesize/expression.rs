@@ -12,7 +12,7 @@ use Inference::{Expected, Open};
 
 /// What rustc knows about the type of an expression from its context.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Inference {
+pub(crate) enum Inference {
     /// The context determines the type, so `1` and `None` are enough.
     Expected,
     /// The expression has to determine its type, as the receiver of a method must.

@@ -5,13 +5,13 @@ use crate::tree::{Binding, Kind, Part, Symbol, Ty, code};
 
 /// The variables that are not shadowed, oldest first.
 #[derive(Clone, Default)]
-pub struct Scope {
+pub(crate) struct Scope {
     pub variables: Vec<Symbol>,
 }
 
 /// A variable or a chain of fields.
 #[derive(Clone)]
-pub struct Place {
+pub(crate) struct Place {
     pub path: Vec<Part>,
     /// The type behind the references.
     pub ty: Ty,

@@ -6,13 +6,13 @@ use heardof_prove::term::{Role, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone)]
-pub struct Clause {
+pub(crate) struct Clause {
     variables: Vec<Var>,
     pub disjuncts: Vec<Term>,
 }
 
 impl Clause {
-    pub fn of(terms: &mut Terms, goal: Term) -> Clause {
+    pub(crate) fn of(terms: &mut Terms, goal: Term) -> Clause {
         let (variables, body) = match terms.node(goal) {
             TermNode::Forall(variables, body) => (variables.to_vec(), *body),
             _ => (vec![], goal),
@@ -22,13 +22,13 @@ impl Clause {
         Clause { variables, disjuncts }
     }
 
-    pub fn formula(&self, terms: &mut Terms) -> Term {
+    pub(crate) fn formula(&self, terms: &mut Terms) -> Term {
         let body = terms.or(self.disjuncts.clone());
         terms.forall(&self.variables, body)
     }
 
     /// The case in which `premise` holds.
-    pub fn assuming(&self, terms: &mut Terms, premise: Term) -> Clause {
+    pub(crate) fn assuming(&self, terms: &mut Terms, premise: Term) -> Clause {
         let mut case = self.clone();
         case.disjuncts.insert(0, terms.not(premise));
         case
@@ -37,7 +37,7 @@ impl Clause {
     /// Premises under which the goal may be easy: one of its alternatives held before the round, an
     /// alternative of a hypothesis holds, a set loses nothing, a field is unchanged, or two
     /// variables are equal.
-    pub fn easy_cases(&self, terms: &mut Terms, hypotheses: &[Term]) -> Vec<Term> {
+    pub(crate) fn easy_cases(&self, terms: &mut Terms, hypotheses: &[Term]) -> Vec<Term> {
         let mut cases = vec![];
         if self.disjuncts.len() > 1 {
             cases.extend(self.disjuncts.iter().filter_map(|part| before_round(terms, *part)));
@@ -80,13 +80,13 @@ impl Clause {
         cases
     }
 
-    pub fn subterms(&self, terms: &Terms) -> BTreeSet<Term> {
+    pub(crate) fn subterms(&self, terms: &Terms) -> BTreeSet<Term> {
         subterms(terms, self.disjuncts.clone())
     }
 }
 
 /// That the premises imply the claim, for all values of their free variables.
-pub fn implication(terms: &mut Terms, premises: &[Term], claim: Term) -> Term {
+pub(crate) fn implication(terms: &mut Terms, premises: &[Term], claim: Term) -> Term {
     let premise = terms.and(premises.to_vec());
     let body = terms.implies(premise, claim);
     let variables = terms.free(body).to_vec();
@@ -94,7 +94,7 @@ pub fn implication(terms: &mut Terms, premises: &[Term], claim: Term) -> Term {
 }
 
 /// The terms and all their parts.
-pub fn subterms(terms: &Terms, mut pending: Vec<Term>) -> BTreeSet<Term> {
+pub(crate) fn subterms(terms: &Terms, mut pending: Vec<Term>) -> BTreeSet<Term> {
     let mut found = BTreeSet::new();
     while let Some(term) = pending.pop() {
         if found.insert(term) {
@@ -105,13 +105,13 @@ pub fn subterms(terms: &Terms, mut pending: Vec<Term>) -> BTreeSet<Term> {
 }
 
 /// Whether it is a field of a process after the round, and not an entry of a collection.
-pub fn is_new_field(terms: &Terms, term: Term) -> bool {
+pub(crate) fn is_new_field(terms: &Terms, term: Term) -> bool {
     matches!(terms.node(term), TermNode::App(fun, arguments)
         if terms.symbol(*fun).role == Role::Primed && arguments.len() == 1)
 }
 
 /// The same term about the state before the round; `None` if it does not read the new state.
-pub fn before_round(terms: &mut Terms, term: Term) -> Option<Term> {
+pub(crate) fn before_round(terms: &mut Terms, term: Term) -> Option<Term> {
     let mut unprimed = BTreeMap::new();
     for fun in terms.occurring(&[term]) {
         let new = terms.symbol(fun);

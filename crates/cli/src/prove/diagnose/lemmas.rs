@@ -16,7 +16,7 @@ const LARGER_SIZES: [u32; 2] = [4, 5];
 type Family = Vec<Term>;
 
 /// The strongest claim of each family that has no small counterexample.
-pub fn plausible(oracle: &mut Oracle<'_>, goal: &Clause, open_case: &[Term]) -> Vec<Term> {
+pub(crate) fn plausible(oracle: &mut Oracle<'_>, goal: &Clause, open_case: &[Term]) -> Vec<Term> {
     let mut families = families(&mut oracle.terms, goal);
     // In the open case, one alternative of the goal may always hold.
     if goal.disjuncts.len() > 1 && !open_case.is_empty() {

@@ -15,7 +15,7 @@ use heardof_prove::ways::Ways;
 use std::collections::BTreeMap;
 
 /// The result of a search for counterexamples with small numbers and short collections.
-pub enum Search<'a> {
+pub(crate) enum Search<'a> {
     /// The universe has models of the hypotheses, and these hypotheses exclude a counterexample.
     Excluded(Vec<&'a Hypothesis>),
     /// The universe has no model of the hypotheses. They may need more processes, or more values:
@@ -25,7 +25,7 @@ pub enum Search<'a> {
     Open,
 }
 
-pub struct Oracle<'a> {
+pub(crate) struct Oracle<'a> {
     pub terms: Terms,
     pub condition: &'a Condition,
     /// The timeout is that of one question.
@@ -39,7 +39,11 @@ pub struct Oracle<'a> {
 }
 
 impl<'a> Oracle<'a> {
-    pub fn new(problem: &Problem, condition: &'a Condition, settings: Settings) -> Oracle<'a> {
+    pub(crate) fn new(
+        problem: &Problem,
+        condition: &'a Condition,
+        settings: Settings,
+    ) -> Oracle<'a> {
         let deadline = Deadline::after(settings.timeout);
         Oracle {
             terms: problem.terms.clone(),
@@ -53,13 +57,13 @@ impl<'a> Oracle<'a> {
     }
 
     /// Allows the work of so many unanswered questions from now on.
-    pub fn allow(&mut self, questions: u32) {
+    pub(crate) fn allow(&mut self, questions: u32) {
         self.timeouts_left = questions;
         self.deadline = Deadline::after(self.settings.timeout * questions * SLACK);
     }
 
     /// Whether `goal` is proved for every n if the lemmas are assumed, too.
-    pub fn proves(&mut self, lemmas: &[Term], goal: Term) -> bool {
+    pub(crate) fn proves(&mut self, lemmas: &[Term], goal: Term) -> bool {
         if self.timeouts_left == 0 || self.deadline.has_passed() {
             return false;
         }
@@ -75,8 +79,7 @@ impl<'a> Oracle<'a> {
             ways: Ways::new(),
         };
 
-        let mut shortcuts = Shortcuts::default();
-        shortcuts.early_quantifiers = true;
+        let shortcuts = Shortcuts { early_quantifiers: true, ..Shortcuts::default() };
         let mut proofs = vec![];
         let keep = &mut |_, found| proofs = found;
         let searched = prove::prove_each(&[problem], &self.settings, shortcuts, &|_, _| (), keep);
@@ -88,12 +91,12 @@ impl<'a> Oracle<'a> {
     }
 
     /// The same for the goal of the condition.
-    pub fn proves_goal(&mut self, lemmas: &[Term]) -> bool {
+    pub(crate) fn proves_goal(&mut self, lemmas: &[Term]) -> bool {
         self.proves(lemmas, self.condition.goal)
     }
 
     /// Searches for a counterexample to `goal` with `n` processes.
-    pub fn search(&mut self, goal: Term, n: u32) -> Search<'a> {
+    pub(crate) fn search(&mut self, goal: Term, n: u32) -> Search<'a> {
         if self.has_model.get(&n) == Some(&false) {
             return Search::Empty;
         }
@@ -123,7 +126,7 @@ impl<'a> Oracle<'a> {
     }
 
     /// Whether a validated model with `n` processes violates `goal`.
-    pub fn has_counterexample(&mut self, goal: Term, n: u32) -> bool {
+    pub(crate) fn has_counterexample(&mut self, goal: Term, n: u32) -> bool {
         let budget = self.settings.timeout;
         let model = self.ask(goal, |solver, terms, all| {
             finite::resume(solver, terms, all, &Sizes { from: n, to: n }, budget, &mut (0..1))

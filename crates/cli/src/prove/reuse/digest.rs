@@ -10,11 +10,11 @@ use heardof_prove::term::{Term, TermNode, Terms, Var};
 use ring::digest::{SHA256, digest};
 
 /// The digests of the hypotheses and goals of a problem and of their subterms, by term.
-pub struct Digests(Vec<Option<String>>);
+pub(crate) struct Digests(Vec<Option<String>>);
 
 impl Digests {
     /// `None` if a formula has a free variable, whose identity a digest would lose.
-    pub fn of(problem: &Problem) -> Option<Digests> {
+    pub(crate) fn of(problem: &Problem) -> Option<Digests> {
         let mut digests = Digests(vec![None; problem.terms.len()]);
         for condition in with_steps(problem) {
             for formula in condition.hypotheses.iter().map(|h| h.formula).chain([condition.goal]) {
@@ -27,7 +27,7 @@ impl Digests {
         Some(digests)
     }
 
-    pub fn get(&self, term: Term) -> &str {
+    pub(crate) fn get(&self, term: Term) -> &str {
         self.0[term.0 as usize].as_deref().expect("the term is a part of a condition")
     }
 
@@ -61,7 +61,7 @@ impl Digests {
 }
 
 /// In hexadecimal.
-pub fn sha256(text: &str) -> String {
+pub(crate) fn sha256(text: &str) -> String {
     let bytes = digest(&SHA256, text.as_bytes());
     let (halves, _) = bytes.as_ref().as_chunks::<16>();
     format!("{:032x}{:032x}", u128::from_be_bytes(halves[0]), u128::from_be_bytes(halves[1]))

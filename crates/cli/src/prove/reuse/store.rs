@@ -18,7 +18,7 @@ const MAX_FILE_BYTES: usize = 4 << 20;
 /// Beyond this number, the files that were written longest ago are removed.
 const MAX_FILES: usize = 32;
 
-pub struct Store {
+pub(crate) struct Store {
     /// The digest of format and owner.
     name: String,
     /// The lines at the time of opening, by goal. Their checksums are not yet verified.
@@ -29,7 +29,7 @@ pub struct Store {
 
 impl Store {
     /// The implications that were stored under the same `owner`.
-    pub fn open(directory: &Path, owner: &str) -> Store {
+    pub(crate) fn open(directory: &Path, owner: &str) -> Store {
         let name = sha256(&format!("{FORMAT} {owner}"));
         let path = directory.join(&name);
         let mut bytes = vec![];
@@ -52,7 +52,7 @@ impl Store {
     }
 
     /// Whether some of the hypotheses are known to imply the goal.
-    pub fn implies(&self, hypotheses: &[&str], goal: &str) -> bool {
+    pub(crate) fn implies(&self, hypotheses: &[&str], goal: &str) -> bool {
         let lines = self.lines.get(goal).into_iter().flatten();
         lines.filter_map(|line| line.rsplit_once(' ')).any(|(fact, checksum)| {
             fact.split(' ').skip(1).all(|needed| hypotheses.contains(&needed))
@@ -61,7 +61,7 @@ impl Store {
     }
 
     /// Stores that the hypotheses imply the goal.
-    pub fn add(&self, hypotheses: &[&str], goal: &str) {
+    pub(crate) fn add(&self, hypotheses: &[&str], goal: &str) {
         let Some(mut file) = self.appender.as_ref() else { return };
         let fact = [&[goal], hypotheses].concat().join(" ");
         // The line feed comes first, so that a torn line does not damage the next one.

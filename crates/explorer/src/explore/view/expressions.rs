@@ -25,7 +25,7 @@ const HINT: &str = "Rust, as in the specification: `s` is the system after a rou
                     before, `ho` the heard-of sets, `p0` a process id. With `p` (a state) or `i` \
                     (its id), each process gets a row.";
 
-pub fn panel(model: &Model<'_>, run: &Run, at: usize, inspector: &Inspector) -> String {
+pub(crate) fn panel(model: &Model<'_>, run: &Run, at: usize, inspector: &Inspector) -> String {
     let name = model.algorithm().fields.first().map_or(String::new(), |f| format!(".{}", f.name));
     let example = escaped(&format!("Add one, such as s.count(|q| s[q]{name} == p{name})"));
     let watch = |index: usize| act(&FocusEdit::Watch { index, value: String::new() });

@@ -53,7 +53,7 @@ struct Grid<'a> {
 }
 
 /// The round that leads to the frame `at`.
-pub fn round(model: &Model<'_>, run: &Run, at: usize) -> String {
+pub(crate) fn round(model: &Model<'_>, run: &Run, at: usize) -> String {
     let (frame, before) = (&run.frames()[at], &run.frames()[at - 1].state);
     let round = frame.round.as_ref().expect("every frame but the first has a round");
     let has_value_faults = matches!(

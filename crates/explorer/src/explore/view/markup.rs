@@ -11,7 +11,7 @@ use serde::Serialize;
 const MAX_CHARS: usize = 600;
 
 /// The attribute that makes an element send `action`.
-pub fn act(action: &impl Serialize) -> String {
+pub(crate) fn act(action: &impl Serialize) -> String {
     format!(
         "data-act=\"{}\"",
         escaped(&serde_json::to_string(action).expect("an action has only strings and numbers"))
@@ -19,7 +19,7 @@ pub fn act(action: &impl Serialize) -> String {
 }
 
 /// A button, which the `key` presses too, unless it is empty.
-pub fn button(action: &impl Serialize, label: &str, key: &str, title: &str) -> String {
+pub(crate) fn button(action: &impl Serialize, label: &str, key: &str, title: &str) -> String {
     let (attribute, hint) = if key.is_empty() {
         Default::default()
     } else {
@@ -29,7 +29,7 @@ pub fn button(action: &impl Serialize, label: &str, key: &str, title: &str) -> S
 }
 
 /// A field for a value of `sort`, with the suggestions of the list that has this id.
-pub fn field(
+pub(crate) fn field(
     action: &impl Serialize,
     label: &str,
     value: Option<&String>,
@@ -46,7 +46,7 @@ pub fn field(
 }
 
 /// A choice among values, each with its label.
-pub fn select(
+pub(crate) fn select(
     action: &impl Serialize,
     label: &str,
     chosen: &str,
@@ -67,7 +67,7 @@ pub fn select(
     )
 }
 
-pub fn suggestions(id: &str, values: &[Datum]) -> String {
+pub(crate) fn suggestions(id: &str, values: &[Datum]) -> String {
     let options: String = values
         .iter()
         .take(32)
@@ -77,12 +77,12 @@ pub fn suggestions(id: &str, values: &[Datum]) -> String {
 }
 
 /// A value as escaped text.
-pub fn shown(value: &Datum) -> String {
+pub(crate) fn shown(value: &Datum) -> String {
     shortened(&value.to_string())
 }
 
 /// The text of a value, escaped.
-pub fn shortened(text: &str) -> String {
+pub(crate) fn shortened(text: &str) -> String {
     match text
         .char_indices()
         .nth_back(MAX_CHARS / 2)

@@ -19,7 +19,7 @@ use std::collections::BTreeSet;
 /// The bounds on late messages that are offered. The text of a scenario can set others.
 const LATE_BOUNDS: [u8; 5] = [1, 2, 3, 5, 10];
 
-pub fn form(model: &Model<'_>, run: &Run) -> String {
+pub(crate) fn form(model: &Model<'_>, run: &Run) -> String {
     let (setup, algorithm) = (&run.scenario().setup, model.algorithm());
     let lines = algorithm.doc.lines().map(|line| {
         if line.is_empty() || line.starts_with("- ") {

@@ -18,7 +18,12 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// The panel for the round that leads to the frame `at`. The start has none.
-pub fn panel(model: &Model<'_>, run: &Run, at: usize, inspector: &Inspector) -> Option<String> {
+pub(crate) fn panel(
+    model: &Model<'_>,
+    run: &Run,
+    at: usize,
+    inspector: &Inspector,
+) -> Option<String> {
     let frame = &run.frames()[at];
     let round = frame.round.as_ref()?;
     let before = &run.frames()[at - 1].state;

@@ -37,7 +37,7 @@ fn group(spec: &SpecText) -> Option<usize> {
 }
 
 /// `algorithm` is that of the machine which has computed `frame`.
-pub fn specification(algorithm: &Algorithm, frame: &Frame) -> String {
+pub(crate) fn specification(algorithm: &Algorithm, frame: &Frame) -> String {
     let list = |(index, title): (usize, &&str)| {
         let specs = algorithm
             .specs
@@ -57,7 +57,11 @@ pub fn specification(algorithm: &Algorithm, frame: &Frame) -> String {
 }
 
 /// The operations of a `Linearizable` algorithm in these frames, on a time line.
-pub fn operations(model: &Model<'_>, machine: &dyn Machine, frames: &[Frame]) -> Option<String> {
+pub(crate) fn operations(
+    model: &Model<'_>,
+    machine: &dyn Machine,
+    frames: &[Frame],
+) -> Option<String> {
     let clients = model.clients.as_ref()?;
     let run = Vec::from_iter(frames.iter().map(Frame::point));
     let timeline = escaped(&clients.timeline(machine, &run)?.to_string());
@@ -149,7 +153,7 @@ fn component_heads(columns: &[Column<'_>]) -> String {
 }
 
 /// A row for each correct process, and a column for each field.
-pub fn states(model: &Model<'_>, run: &Run, at: usize) -> String {
+pub(crate) fn states(model: &Model<'_>, run: &Run, at: usize) -> String {
     let (state, before) = (&run.frames()[at].state, &run.frames()[at.saturating_sub(1)].state);
     let columns = Column::all(model.algorithm(), &state.now);
     let groups = component_heads(&columns);

@@ -94,7 +94,7 @@ const METHOD_SHAPES: &(List<&str, OPERATIONS>, [List<Shape, MAX_SHAPES>; OPERATI
     (names, shapes)
 };
 
-pub const METHODS: &[(&str, &[Shape])] = {
+pub(crate) const METHODS: &[(&str, &[Shape])] = {
     const LIST: &List<(&str, &[Shape]), OPERATIONS> = &{
         let (names, shapes) = METHOD_SHAPES;
         let mut list: List<(&str, &[Shape]), OPERATIONS> = List::new(("", &[]));
@@ -106,7 +106,7 @@ pub const METHODS: &[(&str, &[Shape])] = {
     LIST.as_slice()
 };
 
-pub const FUNCTIONS: &[(&str, Shape)] = {
+pub(crate) const FUNCTIONS: &[(&str, Shape)] = {
     const LIST: &List<(&str, Shape), OPERATIONS> = &{
         let mut list = List::new(("", ""));
         for_each_public!(|k, op| if op.receiver.is_none() {
@@ -119,7 +119,7 @@ pub const FUNCTIONS: &[(&str, Shape)] = {
     LIST.as_slice()
 };
 
-pub const MUTATING: &[&str] = {
+pub(crate) const MUTATING: &[&str] = {
     const LIST: &List<&str, OPERATIONS> = &{
         let mut list = List::new("");
         for_each_public!(|k, op| if op.effects.contains(Effects::ASSIGNS) {
