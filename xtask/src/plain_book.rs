@@ -3,14 +3,14 @@
 //! For example, `tutorial.txt` has what `heardof manual tutorial` prints. The index has the format
 //! of <https://llmstxt.org>.
 
-#[path = "../../crates/cli/src/manual/text.rs"]
-mod text;
+#[path = "../../crates/cli/src/markdown.rs"]
+mod markdown;
 
 use crate::Fallible;
 use crate::files::write;
 use fs_err as fs;
+use markdown::{Book, Contents};
 use std::path::Path;
-use text::{Book, Contents};
 
 const INDEX_HEAD: &str = "\
 # Heardof
@@ -34,7 +34,7 @@ pub(crate) fn run(root: &Path, site: &Path) -> Fallible<usize> {
 
     let mut pages = vec![];
     for page in book.pages() {
-        let text = text::joined(&page.sections);
+        let text = markdown::joined(&page.sections);
         write(&site.join(format!("{}.txt", page.name)), &text)?;
         pages.push(format!("$ heardof manual {}\n\n{text}", page.name));
     }

@@ -280,6 +280,7 @@ fn packaged(file: &str, text: &str) -> Vec<Finding> {
     let Some((_, inside)) = file
         .split_once("/src/")
         .filter(|_| !NO_PACKAGES.iter().any(|folder| file.starts_with(folder)))
+        .filter(|_| !file.ends_with("/tests.rs"))
     else {
         return vec![];
     };

@@ -3,7 +3,7 @@
 //! For example, a proof is shown as the names of its requirements, without its conditions.
 
 use crate::Verdict;
-use crate::manual::at_spaces;
+use crate::markdown::at_spaces;
 
 /// The width of [`Detail::Brief`], in columns.
 const MAX_COLUMNS: usize = 80;

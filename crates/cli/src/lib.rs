@@ -29,6 +29,7 @@ mod judge;
 mod list;
 mod lock_step;
 mod manual;
+mod markdown;
 mod mutants;
 mod new;
 mod pictures;

@@ -5,14 +5,11 @@
 mod search;
 #[cfg(test)]
 mod tests;
-mod text;
 
-pub(crate) use text::at_spaces;
-
+use crate::markdown::{self, Book, COMMAND_LINE, Contents, Page, Section};
 use crate::{Failure, Verdict, args};
 use std::io::{self, ErrorKind, Write};
 use std::sync::OnceLock;
-use text::{Book, COMMAND_LINE, Contents, Page, Section};
 
 /// How many pages the error for an unknown one suggests.
 const MAX_SUGGESTIONS: usize = 5;
@@ -80,13 +77,13 @@ fn lookup(book: Book, address: &str) -> Result<String, Failure> {
 
     let page = book.page(name).ok_or_else(|| unknown_page(book, name))?;
     if wanted.is_empty() {
-        return Ok(text::joined(&page.sections));
+        return Ok(markdown::joined(&page.sections));
     }
 
     let start = page.sections.iter().position(|section| anchor(&section.title) == anchor(wanted));
     let rest = &page.sections[start.ok_or_else(|| unknown_section(&page, wanted))?..];
     let subsections = rest[1..].iter().take_while(|section| section.level > rest[0].level).count();
-    Ok(text::joined(&rest[..=subsections]))
+    Ok(markdown::joined(&rest[..=subsections]))
 }
 
 /// The name of a section in a link, as mdBook and GitHub form it.

@@ -5,7 +5,7 @@
 
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
-use heardof_log::internal::{Batch, Replica, WINDOW, fingerprint};
+use heardof_log::internal::{Batch, Replica, WINDOW};
 use heardof_log::{Members, StateMachine};
 use heardof_net::{
     Clients, Cluster, SHORTEST_SLEEP, ServeOptions, Service, reserve_addresses, serve, unix_time,
@@ -189,7 +189,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             linger: SHORTEST_SLEEP,
             max_instances: slots,
             max_finished: slots,
-            ..ServeOptions::new(fingerprint())
+            ..ServeOptions::new(heardof_core::trace::fingerprint::<SlotVoting<Batch>>("workload"))
         };
         serve(cluster, Pid::new(me), &options, &mut host)
             .map(|_| (host.counts, [host.replica.machine().0, host.replica.machine().1]))

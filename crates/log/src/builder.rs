@@ -345,9 +345,7 @@ impl Builder {
     /// cluster or has another history, or if only the state on disk of another member has some
     /// slots. Nothing is changed then.
     pub fn recover_with<S: Replicated>(self, copies: Copies, state: S) -> Result<u64, Error> {
-        crate::handle::with_machine(&self.settings, state, |machine| {
-            crate::run::recover(&self.settings, &copies, BoxedMachine::new(machine))
-        })
+        Log::recover_from(&self.settings, &copies, state)
     }
 
     /// Makes the replica in the data directory the only member, after most others are lost for good,

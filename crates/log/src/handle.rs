@@ -26,12 +26,14 @@ pub use subscription::{Applied, Subscription};
 use crate::apply::executor::{Executor, Replicated};
 use crate::config::settings::Settings;
 use crate::encoding::encode_noting_buffers;
+use crate::erased::BoxedMachine;
 use crate::request::answers::Block;
 use crate::request::error::Error;
 use crate::request::pending::Pending;
 use crate::request::request_id::{Attempt, RequestId, Tag};
 use crate::request::requests::Proposal;
 use crate::request::{Reply, Request};
+use crate::run::Copies;
 use crate::state::command::{MAX_PROPOSAL, RecordKind};
 use crate::state::digest::CommandDigest;
 use crate::state::stamp;
@@ -152,13 +154,23 @@ impl<S: Replicated> Log<S> {
         }
     }
 
-    /// [Recovers](crate::Builder::recover_machine) the folder of a log that began with this state, and blocks until
-    /// that is done.
+    /// [Recovers](crate::Builder::recover_machine) the folder of a log that began with this state,
+    /// and blocks until that is done.
     ///
     /// # Errors
     /// Those of that function.
     pub fn recover(config: &Config, state: S) -> Result<u64, Error> {
-        crate::Builder::new(config.clone()).recover(state)
+        Log::recover_from(&config.clone().into(), &Copies::default(), state)
+    }
+
+    pub(crate) fn recover_from(
+        settings: &Settings,
+        copies: &Copies,
+        state: S,
+    ) -> Result<u64, Error> {
+        with_machine(settings, state, |machine| {
+            crate::run::recover(settings, copies, BoxedMachine::new(machine))
+        })
     }
 
     pub(crate) fn of(queue: Arc<Queue<S>>) -> Log<S> {

@@ -23,11 +23,6 @@ pub use heardof_algorithms_log::PROOFS;
 /// Gives the answer of a [`Pending`]. If it is dropped, the answer is [`Error::Unknown`].
 pub type Sender<T> = oneshot::Sender<Result<T, Error>>;
 
-/// Identifies the version of the log. Replicas with another fingerprint are refused.
-pub fn fingerprint() -> u64 {
-    heardof_core::trace::fingerprint::<heardof_algorithms_log::SlotVoting<Batch>>("log 3")
-}
-
 /// An answer that is still to come.
 pub fn channel<T>() -> (Sender<T>, Pending<T>) {
     Pending::new()

@@ -18,7 +18,7 @@ mod rounds;
 mod sectors;
 mod snapshot;
 
-pub(crate) use batches::{BATCH_HEAD, FILLER, SECTOR, TRAILER, Tail, is_all, needed_length};
+pub(crate) use batches::{FILLER, SECTOR, TRAILER, Tail, needed_length};
 pub(crate) use reading::Reading;
 pub(crate) use rounds::{RoundEntry, Seat, StoredRounds};
 pub(crate) use sectors::{Generation, Stamper};

@@ -157,3 +157,8 @@ pub use state::disk_state::{
     Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError, ViewOnDisk,
 };
 pub use state::{Answers, Entry, State};
+
+/// Identifies the version of the log. Replicas with another fingerprint are refused.
+fn fingerprint() -> u64 {
+    heardof_core::trace::fingerprint::<heardof_algorithms_log::SlotVoting<batch::Batch>>("log 3")
+}

@@ -326,7 +326,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             max_instances: 4 * WINDOW as usize,
             // A replica that is further behind asks for the log.
             max_finished: WINDOW as usize,
-            ..ServeOptions::new(crate::internal::fingerprint())
+            ..ServeOptions::new(crate::fingerprint())
         }
     }
 

@@ -1,7 +1,7 @@
 //! The algorithms of the catalogue with every attribute deleted except the derives: plain Rust that
 //! compiles and runs.
 //!
-//! Attributes add texts for the tools and change nothing. `algorithms/catalogue/tests/stripped.rs`
+//! Attributes add texts for the tools and change nothing. `algorithms/catalogue/tests/native/stripped.rs`
 //! runs these beside the originals.
 
 #[cfg(test)]

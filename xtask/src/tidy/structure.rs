@@ -1,8 +1,8 @@
 //! The rules on the structure of a crate: no circles of modules, and one style of folders.
 //!
 //! A module counts together with the modules in its folder. So a path from `a/x.rs` to `b.rs` and
-//! one from `b.rs` to `a/y.rs` are a circle of `a` and `b`. A module may use its parent. Tests,
-//! deprecated aliases and the arguments of macros are not read.
+//! one from `b.rs` to `a/y.rs` are a circle of `a` and `b`. A module may use its parent. Tests
+//! and the arguments of macros are not read.
 
 use super::Finding;
 use std::collections::{BTreeMap, BTreeSet};
@@ -148,9 +148,8 @@ impl Reader<'_> {
 }
 
 fn is_skipped(attribute: &Attribute) -> bool {
-    let is_test = attribute.path().is_ident("cfg")
-        && attribute.parse_args::<syn::Ident>().is_ok_and(|word| word == "test");
-    is_test || attribute.path().is_ident("deprecated")
+    attribute.path().is_ident("cfg")
+        && attribute.parse_args::<syn::Ident>().is_ok_and(|word| word == "test")
 }
 
 impl Visit<'_> for Reader<'_> {
@@ -194,7 +193,7 @@ mod tests {
             ),
             ("a: use x::X; | a/x: use super::A;", ""),
             (
-                "a: use crate::b::B; | b: #[deprecated] pub use crate::a::A; #[cfg(test)] mod \
+                "a: use crate::b::B; | b: #[cfg(test)] mod \
                  tests { use crate::a::A; }",
                 "",
             ),

@@ -3,7 +3,7 @@
 //! For example, "expired certificates" finds a section that says "a certificate expires".
 
 use super::command;
-use super::text::{Book, Page, Section};
+use crate::markdown::{Book, Page, Section};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 

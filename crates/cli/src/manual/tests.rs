@@ -1,8 +1,8 @@
 //! The plain text, the addresses and the search, on small books.
 
 use super::search::{self, MAX_EXCERPT_COLUMNS, MAX_RESULTS};
-use super::text::Book;
 use super::{MAX_SUGGESTIONS, OMITTED, index, lookup};
+use crate::markdown::Book;
 
 const fn book<'a>(files: &'a [(&'a str, &'a str)]) -> Book<'a> {
     Book { files, omitted: OMITTED }

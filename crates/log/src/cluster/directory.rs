@@ -111,7 +111,7 @@ impl Location {
     pub(crate) fn owner(&self) -> Owner {
         Owner {
             cluster: digest_bytes(self.identity().to_string().as_bytes()),
-            fingerprint: crate::internal::fingerprint(),
+            fingerprint: crate::fingerprint(),
             process: Pid::new(0),
         }
     }

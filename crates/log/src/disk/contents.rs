@@ -171,8 +171,7 @@ pub(crate) fn has_unfinalized_log(env: &Environment, directory: &Path, owner: &O
 /// The owner that the newest file with a header names. Loading checks it against every file, and
 /// reports the damage if there is no header.
 fn find_owner(files: &Files) -> io::Result<Owner> {
-    let unknown =
-        Owner { cluster: 0, fingerprint: crate::internal::fingerprint(), process: Pid::new(0) };
+    let unknown = Owner { cluster: 0, fingerprint: crate::fingerprint(), process: Pid::new(0) };
     let header = storage::create(&unknown).0;
 
     for name in ["journal", "snapshot"] {

@@ -16,7 +16,7 @@ pub(crate) const TRAILER: usize = 8;
 /// The smallest unit that a disk writes atomically.
 pub(crate) const SECTOR: usize = 512;
 /// The magic number and the length, with which a batch begins.
-pub(crate) const BATCH_HEAD: usize = 8;
+const BATCH_HEAD: usize = 8;
 const MAGIC: &[u8] = b"BTCH";
 const CHECKSUM: usize = 4;
 
@@ -81,8 +81,9 @@ pub(super) fn visit_plain(
     let mut rest = vec![];
     file.seek(SeekFrom::Start(at as u64))?;
     file.read_to_end(&mut rest)?;
-    if let Some(tail) = zeroed_journal::tail(at, &rest) {
-        return Ok(tail);
+    match zeroed_journal::is_unfilled(at, &rest) {
+        Ok(false) => {}
+        unfilled => return Ok(unfilled.map(|_| Tail::Unfilled { at })),
     }
     if at == 0 || !is_all(&rest, FILLER) {
         // This finds a foreign header, a flipped bit, and valid batches after an invalid one.
@@ -113,7 +114,7 @@ pub(crate) fn needed_length(owner: &Owner, mut file: impl Read + Seek) -> io::Re
     Ok(is_all(&rest, FILLER).then_some(needed))
 }
 
-pub(crate) fn is_all(bytes: &[u8], byte: u8) -> bool {
+fn is_all(bytes: &[u8], byte: u8) -> bool {
     // A comparison of slices is fast in a debug build too, and a journal has megabytes of filler.
     let expected = [byte; 4096];
     bytes.chunks(expected.len()).all(|chunk| expected.starts_with(chunk))

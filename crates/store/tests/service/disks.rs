@@ -3,10 +3,11 @@
 
 use crate::cluster::folder;
 use heardof_algorithms::SlotVoting;
+use heardof_core::trace::fingerprint;
 use heardof_core::value::digest_bytes;
 use heardof_core::{Phase, Pid};
 use heardof_log::StateMachine;
-use heardof_log::internal::{Batch, Disk, Replica, fingerprint, put_command};
+use heardof_log::internal::{Batch, Disk, Replica, put_command};
 use heardof_node::App;
 use heardof_node::storage::Owner;
 use heardof_store::Store;
@@ -211,9 +212,11 @@ fn a_log_of_an_earlier_release_opens_whole() {
         std::fs::copy(from, folder.join(name)).expect("there is room");
     }
     let cluster = digest_bytes(b"127.0.0.1:7100");
-    let (_disk, past) =
-        Disk::open(&folder, Owner { cluster, fingerprint: fingerprint(), ..owner() })
-            .expect("it is understood");
+    let (_disk, past) = Disk::open(
+        &folder,
+        Owner { cluster, fingerprint: fingerprint::<SlotVoting<Batch>>("log 3"), ..owner() },
+    )
+    .expect("it is understood");
     let replica = Replica::recovered(Pid::new(0), 1, 9, Store::default(), past)
         .expect("it is a state of the store");
     let mut store = replica.machine().clone();
