@@ -140,7 +140,7 @@ mod tests {
         refused(seed, &["", "x", "-1"]);
         refused(probability, &["", "x", "1", "-0.1", "nan"]);
         refused(transport, &["", "UDP", "smoke"]);
-        refused(duration, &["", "50", "ms", "5h", "-1s", "0ms", "100us"]);
+        refused(duration, &["", "50", "ms", "5x", "-1s", "0ms", "100us"]);
         refused(bytes, &["", "500", "0MB", "GB", "99999999999999GB"]);
         refused(kill, &["", "2", "x@1s", "2@", "2@50"]);
     }
