@@ -74,7 +74,7 @@ pub fn with_assertions(mut algorithm: Algorithm) -> Result<Algorithm, SortError>
     result.functions.retain(|helper| helper.name != REPEATS);
     result.functions.extend([repeats, requested(&result)]);
 
-    sorts::infer(&mut result)?;
+    sorts::infer_derived(&mut result, &algorithm)?;
     Ok(result)
 }
 

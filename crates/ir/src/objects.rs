@@ -139,6 +139,12 @@ impl<'a> Instance<'a> {
         });
         let (Some(parameters), None) = (objects.next(), objects.next()) else { return None };
 
+        // Only distinct type parameters keep the algorithm from using a request or an answer as an
+        // object, and an answer as an operation. The object alone covers none of that.
+        if BTreeSet::from(parameters).len() < parameters.len() {
+            return None;
+        }
+
         let is_plain = |bound: &str| PLAIN_BOUNDS.contains(&bound) || bound.contains("Sequential<");
         let [object, operation, answer] = parameters.map(|wanted| {
             let (_, bounds, sort) =
@@ -194,7 +200,7 @@ impl<'a> Instance<'a> {
         general.functions.extend(self.unknown_members(Ty::of(answer).users_name()?));
         general.functions.extend(Unknown::ALL.map(Unknown::helper));
 
-        sorts::infer(&mut general).ok()?;
+        sorts::infer_derived(&mut general, self.algorithm).ok()?;
         Typed::new(&general).ok()?;
         (standalone_digests(&general)? == standalone_digests(self.algorithm)?).then_some(general)
     }
@@ -270,7 +276,7 @@ impl<'a> Instance<'a> {
             problems: vec![],
         };
 
-        sorts::infer(&mut alone).ok()?;
+        sorts::infer_derived(&mut alone, self.algorithm).ok()?;
         Typed::new(&alone).ok().map(|_| alone)
     }
 }

@@ -14,6 +14,7 @@ pub(crate) mod bodies;
 mod collections;
 mod copied;
 mod data;
+mod derived;
 pub(crate) mod dropped;
 mod exhaustive;
 pub(crate) mod fragment;
@@ -50,6 +51,7 @@ pub use ty::Ty;
 pub use written::spell_out_types;
 
 pub(crate) use collections::item_of;
+pub(crate) use derived::infer_derived;
 pub(crate) use methods::instance;
 pub(crate) use numbers::calculates;
 

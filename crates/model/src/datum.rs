@@ -326,6 +326,38 @@ impl Sort {
                 _ => false,
             }
     }
+    /// Its least value, also if it cannot be enumerated.
+    pub fn least(&self) -> Option<Datum> {
+        let of_fields = |fields: &[(&str, Sort)]| {
+            fields.iter().map(|(_, sort)| sort.least()).collect::<Option<Vec<_>>>()
+        };
+        Some(match self {
+            // Roles have no value that suits every number of processes.
+            _ if self.as_roles().is_some() => return None,
+            Sort::Unit => Datum::Unit,
+            Sort::Bool => Datum::Bool(false),
+            Sort::Nat | Sort::Word(_) => self.number(0)?,
+            Sort::Text => Datum::Text("".into()),
+            Sort::Pid => Datum::Pid(Pid::new(0)),
+            Sort::Phase => Datum::Phase(Phase::new(0)),
+            Sort::Tuple(parts) => {
+                Datum::tuple(parts.iter().map(Sort::least).collect::<Option<_>>()?)
+            }
+            Sort::Option(_) => Datum::Option(None),
+            Sort::Set(_) => Datum::set([]),
+            Sort::Map(_, value) => {
+                let entry = |index| Some((Datum::nat(index), value.least()?));
+                Datum::map((0..self.array_len().unwrap_or(0)).map(entry).collect::<Option<_>>()?)
+            }
+            Sort::Struct(name, fields) => {
+                Datum::Struct(name, leak_names(fields), of_fields(fields)?.into())
+            }
+            Sort::Enum(_, variants) => {
+                let (name, fields) = variants.first()?;
+                Datum::Variant(0, name, leak_names(fields), of_fields(fields)?.into())
+            }
+        })
+    }
     /// Whether it has a string or a map inside. Their values are not enumerated.
     pub fn has_text_or_map(&self) -> bool {
         self.any_besides_roles(&|sort| {

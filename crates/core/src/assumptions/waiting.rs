@@ -4,7 +4,6 @@
 //! proves that waiting enforces them. So the node may rely on that proof only if it has seen a
 //! `ready` block. For example, `if WAITS { Progress::Block }` does not count if `WAITS` is false.
 
-use crate::datum::leak_names;
 use crate::machine::{Interpreted, Machine, Moment};
 use crate::typed::Typed;
 use crate::{Bounds, Datum, Mailbox, Phase, Pid, Progress, Sort};
@@ -57,36 +56,5 @@ fn samples(sort: &Sort, n: usize) -> Vec<Datum> {
     let bounds = Bounds { n, values: 2, phases: 1, nat: n };
     let all = sort.try_enumerate(&bounds, MAX_ENUMERATED).unwrap_or_default();
     let step = all.len().div_ceil(MAX_VALUES).max(1);
-    least(sort).into_iter().chain(all.into_iter().step_by(step)).collect()
-}
-
-/// A value of a sort, also of one that cannot be enumerated.
-fn least(sort: &Sort) -> Option<Datum> {
-    let of_fields = |fields: &[(&str, Sort)]| {
-        fields.iter().map(|(_, sort)| least(sort)).collect::<Option<Vec<_>>>()
-    };
-    Some(match sort {
-        // Roles have no value that suits every number of processes.
-        _ if sort.as_roles().is_some() => return None,
-        Sort::Unit => Datum::Unit,
-        Sort::Bool => Datum::Bool(false),
-        Sort::Nat | Sort::Word(_) => sort.number(0)?,
-        Sort::Text => Datum::Text("".into()),
-        Sort::Pid => Datum::Pid(Pid::new(0)),
-        Sort::Phase => Datum::Phase(Phase::new(0)),
-        Sort::Tuple(parts) => Datum::tuple(parts.iter().map(least).collect::<Option<_>>()?),
-        Sort::Option(_) => Datum::Option(None),
-        Sort::Set(_) => Datum::set([]),
-        Sort::Map(_, value) => {
-            let entry = |index| Some((Datum::nat(index), least(value)?));
-            Datum::map((0..sort.array_len().unwrap_or(0)).map(entry).collect::<Option<_>>()?)
-        }
-        Sort::Struct(name, fields) => {
-            Datum::Struct(name, leak_names(fields), of_fields(fields)?.into())
-        }
-        Sort::Enum(_, variants) => {
-            let (name, fields) = variants.first()?;
-            Datum::Variant(0, name, leak_names(fields), of_fields(fields)?.into())
-        }
-    })
+    sort.least().into_iter().chain(all.into_iter().step_by(step)).collect()
 }

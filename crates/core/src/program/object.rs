@@ -9,6 +9,7 @@ use super::format::Format;
 use super::resolve::{Param, Resolver};
 use super::run::{Frame, Sight};
 use super::{AnyValue, Program};
+use crate::ir::Field;
 use crate::ir::adversary::{is_earlier_value, is_hidden};
 use crate::ir::local::REFUSES;
 use crate::semantics::Stuck;
@@ -43,7 +44,9 @@ pub struct Object {
     operation: Format,
     /// For each field of the state: whether `pending` or `answer` reads it.
     is_read: Vec<bool>,
-    /// The state with `()` for the other fields, and for those that only the tools have.
+    /// For each field: the value that every view has in its place, if any.
+    blanks: Vec<Option<Datum>>,
+    /// The state with `()` for the fields that are not read.
     view: Format,
 }
 
@@ -120,10 +123,10 @@ impl Object {
                 .zip(&is_read)
                 .any(|(field, is_read)| *is_read && is_earlier_value(hidden.name, field.name));
         }
+        let blanks = fields.iter().zip(&is_read).map(|(field, is_read)| blank(field, *is_read));
         let mut view = typed.source.state.clone();
         if let Sort::Struct(_, fields) = &mut view {
-            let unread =
-                fields.iter_mut().zip(&is_read).filter(|(it, is_read)| !is_shown(it.0, **is_read));
+            let unread = fields.iter_mut().zip(&is_read).filter(|(_, is_read)| !**is_read);
             unread.for_each(|((_, sort), _)| *sort = Sort::Unit);
         }
 
@@ -141,6 +144,7 @@ impl Object {
             operation: Format::of(request),
             helpers: resolver.helpers,
             program: Program::of_typed(Arc::new(typed.clone())),
+            blanks: blanks.collect(),
             is_read,
             view: Format::of(&view),
         }))
@@ -195,10 +199,8 @@ impl Object {
         let unfit = || Stuck::Sort("expected a state of this algorithm".into());
         let Format::Struct(name, names, _) = &self.view else { return Err(unfit()) };
 
-        let read = |(name, is_read): (&&str, &bool)| {
-            if is_shown(name, *is_read) { field(name) } else { Some(Datum::Unit) }
-        };
-        let values: Option<Vec<Datum>> = names.iter().zip(&self.is_read).map(read).collect();
+        let read = |(name, blank): (&&str, &Option<Datum>)| blank.clone().or_else(|| field(name));
+        let values: Option<Vec<Datum>> = names.iter().zip(&self.blanks).map(read).collect();
         let fields =
             value(&self.view, &Datum::Struct(name, names, values.ok_or_else(unfit)?.into()))?;
 
@@ -231,9 +233,13 @@ impl Object {
     }
 }
 
-/// Whether a view has this field. A comparison of whole states must not see the hidden ones.
-fn is_shown(field: &str, is_read: bool) -> bool {
-    is_read && !is_hidden(field)
+/// The value that hides a field in a view. A hidden field is as in a state that the user's code
+/// builds, so no comparison of whole states depends on it.
+fn blank(field: &Field, is_read: bool) -> Option<Datum> {
+    match is_read {
+        true => is_hidden(field.name).then(|| field.sort.least()).flatten(),
+        false => Some(Datum::Unit),
+    }
 }
 
 fn method<'a>(typed: &'a Typed, name: &str) -> Result<(&'a Function, &'a Expr), Stuck> {

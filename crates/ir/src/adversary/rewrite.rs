@@ -67,10 +67,10 @@ pub(super) fn extended(
     limit_only_restarts(&mut algorithm);
     add_calm_predicate(&mut algorithm);
 
-    sorts::infer(&mut algorithm)?;
+    sorts::infer_derived(&mut algorithm, &typed.source)?;
     if !rewriter.watchers.is_empty() {
         algorithm = rewriter.watchers.split(&algorithm)?;
-        sorts::infer(&mut algorithm)?;
+        sorts::infer_derived(&mut algorithm, &typed.source)?;
     }
     Typed::new(&algorithm)?;
     Ok(algorithm)

@@ -29,7 +29,7 @@ pub(super) fn added(algorithm: &Algorithm) -> Result<Algorithm, SortError> {
     for spec in result.specs.iter_mut().filter(|spec| algorithm.is_of_object(spec)) {
         guard_answers(&mut spec.function, &format!("(call {HALTED} #1)"));
     }
-    sorts::infer(&mut result)?;
+    sorts::infer_derived(&mut result, algorithm)?;
     Ok(result)
 }
 

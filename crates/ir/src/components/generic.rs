@@ -20,7 +20,7 @@ pub(super) fn with_numbers(mut algorithm: Algorithm) -> Algorithm {
         let is_plain = bounds.split(" + ").all(|bound| ["Value", "Ord", "Copy"].contains(&bound));
         if is_structured && is_plain && is_opaque(&algorithm, &sort) {
             let mut numbered = replaced(&algorithm, &sort, &Sort::Word("u64"));
-            if crate::sorts::infer(&mut numbered).is_ok() {
+            if crate::sorts::infer_derived(&mut numbered, &algorithm).is_ok() {
                 algorithm = numbered;
             }
         }
