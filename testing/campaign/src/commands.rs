@@ -3,7 +3,7 @@
 
 use clap::{Args, Subcommand};
 use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
-use heardof_campaign::composed::{Agreement, Composer};
+use heardof_campaign::composed::{Agreement, Composer, object_source};
 use heardof_campaign::features::{self, Case};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
 use heardof_campaign::{Source, diagrams, observed, ordinary, reduce, reduced, renamed, shrink};
@@ -101,6 +101,9 @@ pub(crate) enum Command {
         /// The number of composed algorithms.
         #[arg(long, default_value_t = 500)]
         cases: u64,
+        /// Use algorithms that are generic in an object, instead of those with components.
+        #[arg(long)]
+        objects: bool,
         #[command(flatten)]
         common: Common,
     },
@@ -165,7 +168,9 @@ impl Command {
             Command::Rewrite { cases, prove_every, common } => {
                 rewrite(Report::new(common), cases, prove_every)?
             }
-            Command::Compose { cases, common } => compose(Report::new(common), cases)?,
+            Command::Compose { cases, objects, common } => {
+                compose(Report::new(common), cases, objects)?
+            }
             Command::Features { cases, prove_every, common } => {
                 features(Report::new(common), cases, prove_every)?
             }
@@ -516,10 +521,10 @@ fn renaming(mut report: Report, cases: u64) -> Result<Report, Failure> {
     Ok(report)
 }
 
-fn compose(mut report: Report, cases: u64) -> Result<Report, Failure> {
+fn compose(mut report: Report, cases: u64, objects: bool) -> Result<Report, Failure> {
     let mut composer = Composer::new()?;
     for seed in report.seeds(cases) {
-        let source = composer.source(seed)?;
+        let source = if objects { object_source(seed) } else { composer.source(seed)? };
         let outcome = composer.compare(&source);
         if report.options.print {
             println!("// seed {seed}: {outcome:?}\n{source}");
@@ -535,7 +540,8 @@ fn compose(mut report: Report, cases: u64) -> Result<Report, Failure> {
             Err(why) => {
                 if report.disagreement(&format!("seed {seed}"), "composition", &why.to_string()) {
                     report.show(&format!("compose_{seed}.rs"), &source)?;
-                    println!("repeat: {COMMAND} compose --seed {seed} --cases 1\n");
+                    let flag = if objects { " --objects" } else { "" };
+                    println!("repeat: {COMMAND} compose{flag} --seed {seed} --cases 1\n");
                 }
             }
         }

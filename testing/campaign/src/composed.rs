@@ -2,9 +2,11 @@
 //!
 //! Example: the even seeds from 0 to 18 share one random component, which keeps the claims that the
 //! prover shows. Each puts another algorithm around it. An odd seed gives `nested` algorithms that
-//! calculate. If a source is proved, no run may panic or violate its claims.
+//! calculate. [`object_source`] gives an algorithm that is generic in an object. If a source is
+//! proved, no run may panic or violate its claims.
 
 mod nested;
+mod objects;
 mod source;
 
 use crate::dice::Dice;
@@ -13,6 +15,7 @@ use heardof_check::{CheckError, Monitor, Options, Violation, ViolationKind, asse
 use heardof_core::Interpreted;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::components::{Component, with_contracts};
+use heardof_core::ir::objects::{Split, split};
 use heardof_prove::condition::Problem;
 use heardof_prove::lower::{Lowering, lower};
 use heardof_prove::prove::{Settings, Verdict, prove};
@@ -40,6 +43,11 @@ pub enum Agreement {
     Violated,
     /// It is not proved, and no run violates it.
     Open,
+}
+
+/// A source whose first algorithm is generic in an object.
+pub fn object_source(seed: u64) -> String {
+    objects::file(&mut Dice::new(seed))
 }
 
 /// The state of a campaign.
@@ -86,13 +94,21 @@ impl Composer {
     /// The disagreement, or why a tool refuses the source.
     pub fn compare(&mut self, source: &str) -> Result<Agreement, Failure> {
         let flat = read(source)?;
-        let modular = with_contracts(&flat)?;
+        let (general, object) = match split(&flat) {
+            Some(Split { general, object, .. }) => (general, Some(object)),
+            None => (flat.clone(), None),
+        };
+
+        let modular = with_contracts(&general)?;
         let (lowering, mut open) = self.open_conditions(&modular)?;
         let options = crosscheck::Options::default().runs(3);
         crosscheck::cross_check(&lowering, &Interpreted::new(modular), &options)
             .map_err(|disagreement| disagreement.to_string())?;
         if open.is_empty() {
-            open = self.open_in_components(&flat)?;
+            open = self.open_in_components(&general)?;
+        }
+        if let Some(object) = object {
+            open.extend(self.open_conditions(&objects::with_invariant(object))?.1);
         }
 
         let violations = violations(flat)?;
