@@ -480,13 +480,13 @@ pub(crate) struct Solve {
                       paxos.rs\n\nThe conditions are generated from the algorithms. Every step \
                       of a proof is derived again from its condition by a program that \
                       shares nothing with the prover, and a solver confirms it.\n\nExit \
-                      codes: 0 all accepted; 1 a certificate is rejected, and the reason is \
-                      shown; 2 usage or environment; 3 see --complete")]
-#[command(mut_arg("rustc", |flag| flag.requires("complete")))]
+                      codes: 0 all accepted; 1 a certificate is rejected or a proof is vacuous, \
+                      and the reason is shown; 2 usage or environment; 3 a requirement is not \
+                      proved")]
 pub(crate) struct Certify {
-    /// Exits with 3 unless the certificates prove every requirement, and with 1 if a proof is
-    /// vacuous
-    #[arg(long, brief = "Exits with 3 unless every requirement is proved")]
+    /// Demands a proof of every requirement, also of an algorithm of the catalogue that no FILE
+    /// names [default: of all other algorithms]
+    #[arg(long, brief = "Demands the whole proof, also without a FILE")]
     pub complete: bool,
     /// Fixes a parameter as `prove --param` did; the certificates then cover only this value
     #[arg(long = "param", value_name = "NAME=VALUE")]

@@ -62,6 +62,9 @@ pub(crate) fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdi
         )));
     }
     let named = algorithms(registry, args, &texts)?;
+    // The catalogue gains claims with a release, so its stored certificates may prove only a part.
+    let demands_all =
+        args.complete || !args.algorithms.is_empty() || named.iter().any(|it| it.is_compiled);
     let fixed = derived::for_proof(&named, &args.parameters)?;
     let entries = components::with_components(&derived::or_original(&fixed, named));
     let extended = entries
@@ -91,10 +94,10 @@ pub(crate) fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdi
     let mut coverage = vec![];
     let mut earlier = Verdicts::default();
     for algorithm in &algorithms {
-        let vacuous = if args.complete { algorithm.vacuous(&program)? } else { vec![] };
+        let vacuous = if demands_all { algorithm.vacuous(&program)? } else { vec![] };
         let mut covered = algorithm.coverage(&proved, &rejected, vacuous);
         earlier.withhold(algorithm.entry, &mut covered.requirements);
-        if args.complete {
+        if demands_all {
             covered.components = earlier.usage(algorithm.entry, &algorithm.lowering.problem);
             covered.compare(algorithm, &rustc)?;
         }
@@ -102,7 +105,7 @@ pub(crate) fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdi
         coverage.push(covered);
     }
     let mut verdict = Verdict::of(rejected.is_empty());
-    if args.complete {
+    if demands_all {
         verdict = coverage.iter().fold(verdict, |all, one| all.and(one.verdict()));
     }
     let rejected: Vec<String> =
@@ -132,7 +135,7 @@ pub(crate) fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdi
         println!("superseded: {file} is valid, but of an earlier translation");
     }
     missing.iter().for_each(|name| println!("no certificate: {name}"));
-    if args.complete {
+    if demands_all {
         coverage.iter().for_each(Coverage::print_objections);
     }
     if !rejected.is_empty() && !algorithms.is_empty() {
@@ -148,7 +151,7 @@ pub(crate) fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdi
         format!("; conditions WITHOUT a certificate: {}", missing.len())
     };
     let refused =
-        if args.complete && verdict != Verdict::Holds { "; the proof is NOT COMPLETE" } else { "" };
+        if demands_all && verdict != Verdict::Holds { "; the proof is NOT COMPLETE" } else { "" };
     let confirmed = Confirmation::summary_of(coverage.iter().map(|one| &one.confirmation));
     let reservation = witness::reservation(coverage.iter().flat_map(|one| &one.witnesses));
     let (total, accepted) = (texts.len(), texts.len() - rejected.len());
@@ -176,8 +179,8 @@ struct Demanded<'a> {
     superseded: OnceLock<Option<Problem>>,
 }
 
-/// The algorithms that some file belongs to, from those that the arguments name or else from the
-/// program. `--complete` also demands the named algorithms that have no file.
+/// The algorithms that the arguments name, and those of the program that some other file belongs
+/// to.
 fn algorithms<'a>(
     registry: &'a Registry,
     args: &args::Certify,
@@ -198,8 +201,14 @@ fn algorithms<'a>(
             )));
         }
     }
-    if args.complete {
-        names.extend(given.iter().map(|entry| entry.name.as_str()));
+    for entry in &given {
+        let name = &entry.name;
+        if given.iter().any(|other| other.name == *name && other.digest() != entry.digest()) {
+            return Err(Failure::usage(format!(
+                "two different algorithms are called `{name}`: certify each with its own folder"
+            )));
+        }
+        names.insert(name);
     }
     let find = |name: &str| {
         given.iter().find(|entry| entry.name == name).copied().or_else(|| registry.find(name).ok())
@@ -337,7 +346,7 @@ struct Coverage<'a> {
     vacuous: Vec<&'a str>,
     requirements: Vec<(&'a Requirement, Status)>,
     has_claim: bool,
-    /// Only with `--complete`.
+    /// Only if the whole proof is demanded.
     cross_check: Option<Result<Report, Objection>>,
     witnesses: Option<Witnesses>,
     confirmation: Confirmation,
@@ -374,7 +383,7 @@ impl Coverage<'_> {
         Ok(())
     }
 
-    /// The verdict of `--complete`.
+    /// The verdict on the whole proof.
     fn verdict(&self) -> Verdict {
         let Some(Ok(compared)) = &self.cross_check else { return Verdict::Undecided };
         let complete = compared.confirms_a_step()

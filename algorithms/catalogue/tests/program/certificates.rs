@@ -30,7 +30,7 @@ impl P {
 }";
 const FILES: [&str; 2] = ["p.defined_claim_sub.cert", "p.defined_claim_sub~2.cert"];
 const PROVE: &str = "prove p.rs --certificates .";
-const CERTIFY: &str = "certify . p.rs --complete";
+const CERTIFY: &str = "certify . p.rs";
 
 fn has_solver() -> bool {
     locate(&Choice::Z3).map_err(not_tested).is_ok()
@@ -56,9 +56,9 @@ fn earlier_formulas_prove_the_same_source_and_no_other() {
     let certificate = include_str!("../../../../testdata/rewrites/earlier.cert");
     fs::write(here.join("node.initial_roles.cert"), certificate).expect("it is writable");
 
-    expect(&here, source, "certify . p.rs", 0, "1 accepted, 0 rejected");
+    expect(&here, source, CERTIFY, 3, "1 accepted, 0 rejected");
     let changed = source.replace("Pid::new(1)", "Pid::new(2)");
-    expect(&here, &changed, "certify . p.rs", 1, "0 accepted, 1 rejected");
+    expect(&here, &changed, CERTIFY, 1, "0 accepted, 1 rejected");
 }
 
 #[test]
@@ -92,6 +92,22 @@ fn a_certificate_counts_only_for_the_condition_that_it_proves() {
 
     fs::copy(here.join(FILES[0]), here.join(FILES[1])).expect("it was written");
     expect(&here, JOINED, CERTIFY, 3, missing);
+}
+
+#[test]
+fn a_success_covers_every_claim_of_every_source() {
+    if !has_solver() {
+        return;
+    }
+    let here = folder("every_claim");
+    expect(&here, JOINED, PROVE, 0, "");
+
+    let wrong = "impl P { #[property] pub fn small(s: &System<Self>) -> bool { s.n() < 2 }";
+    let extended = JOINED.replace("impl P {", wrong);
+    expect(&here, &extended, CERTIFY, 3, "the proof is NOT COMPLETE");
+
+    fs::write(here.join("q.rs"), extended).expect("the directory is writable");
+    expect(&here, JOINED, "certify . p.rs q.rs", 2, "two different algorithms are called `p`");
 }
 
 #[test]
@@ -192,7 +208,7 @@ fn certificates_of_partly_covered_algorithms_stay_valid() {
     let sample = Sample::unpack("0.1.2", "partial-certificates");
     let line = "certify . matchmaker.rs percolator.rs streamlet.rs swim.rs weighted.rs";
     let (code, printed) = run(&sample, line, "");
-    assert!(code == Some(0) && printed.contains("21 accepted, 0 rejected"), "{printed}");
+    assert!(code == Some(3) && printed.contains("21 accepted, 0 rejected"), "{printed}");
     assert!(printed.contains("superseded: swim.defined_init_pid_35.cert"), "{printed}");
     assert!(printed.contains("no certificate: weighted property/Propose/agreement"));
 

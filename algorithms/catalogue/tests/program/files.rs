@@ -143,7 +143,7 @@ fn certify_names_what_it_has_checked() {
         ),
         ("prove other.rs --only agreement --certificates some", 0, "that --only skipped"),
         ("certify some", 1, "unknown algorithm `other`"),
-        ("certify some other.rs", 0, "0 rejected; conditions WITHOUT a certificate: "),
+        ("certify some other.rs", 3, "0 rejected; conditions WITHOUT a certificate: "),
         ("certify some other.rs --complete", 3, "other (other.rs: read, not compiled)"),
     ] {
         let (code, printed) = run(&here, line, "");

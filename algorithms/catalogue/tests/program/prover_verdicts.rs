@@ -183,8 +183,7 @@ fn a_specification_without_a_claim_is_no_proof() {
         true
     );
     project.expect("prove p.rs --infer", 3, "net: assumed");
-    project.expect("certify proofs p.rs", 0, "net: assumed");
-    project.expect("certify proofs p.rs --complete", 3, "net: assumed");
+    project.expect("certify proofs p.rs", 3, "net: assumed");
     let (_, printed) = project.run("prove p.rs");
     assert!(printed.contains("NOTHING TO PROVE") && !printed.contains("all proved"), "{printed}");
 }
@@ -393,7 +392,7 @@ fn an_election_with_fields_that_hold_processes_has_complete_certificates() {
         Some(0)
     );
     let (code, printed) = project.run("certify proofs p.rs");
-    assert!(code == Some(0) && printed.contains("5 certificates: 5 accepted"), "{printed}");
+    assert!(code == Some(3) && printed.contains("5 certificates: 5 accepted"), "{printed}");
 }
 
 #[test]
