@@ -140,6 +140,21 @@ algorithm!(
     {}
 );
 algorithm!(
+    two_claims,
+    bool,
+    (A,),
+    [Base],
+    {
+        problems!();
+    },
+    {
+        #[invariant]
+        fn base(_: &System<Self>) -> bool {
+            true
+        }
+    }
+);
+algorithm!(
     alias,
     bool,
     (A,),
@@ -294,6 +309,7 @@ fn what_the_text_cannot_say_is_refused() {
         (error::<first_round::P>(), "the first round of the phase"),
         (error::<unlisted::P>(), "the problem `Base` is a supertrait"),
         (error::<overridden::P>(), "`base` overrides a marked function"),
+        (error::<two_claims::P>(), "two requirements are called `base`"),
         (error::<alias::P>(), "the integer type behind `Small"),
         (error::<hidden_method::P>(), "the state has its own `vote`"),
         (

@@ -10,6 +10,7 @@ mod references;
 mod roles;
 
 pub use composed::Contained;
+pub use names::check_requirement_names;
 
 use crate::adversary;
 use crate::calls::provided::{self, Provided};
@@ -273,7 +274,8 @@ pub fn assemble(
     let mut algorithm = resolved(draft.algorithm, &draft.offered, declarations)?;
     composed::complete(&mut algorithm, &draft.components, imports, contained)?;
     // What the extension refuses is an error of the source.
-    adversary::extended(&algorithm).map_err(DescribeError::Sort)?;
+    let extended = adversary::extended(&algorithm).map_err(DescribeError::Sort)?;
+    extended.iter().try_for_each(check_requirement_names).map_err(DescribeError::Sort)?;
     Ok(algorithm)
 }
 

@@ -8,7 +8,7 @@ use heardof_reader::{Reading, read};
 use std::io;
 use std::path::Path;
 
-const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
+pub const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 
 const TEMPLATE: &str = "use heardof::prelude::*;
 ITEMS
@@ -330,6 +330,35 @@ fn nothing_is_dropped() {
         "silent",
         "two different rounds are called `A`",
     )]);
+}
+
+#[test]
+fn two_requirements_need_two_names() {
+    let problem = |name: &str, claim: &str| {
+        format!(
+            "#[problem] pub trait {name}: Process {{ #[property] fn {claim}(_: &System<Self>) -> \
+             bool {{ false }} }} #[pure] impl {name} for P {{}}"
+        )
+    };
+    let refused = |text: &str, place: &str, name: &str| {
+        not_refused(&[("a.rs", text)], place, &format!("two requirements are called `{name}`"))
+    };
+
+    let one = text(&problem("One", "twice"), "").replace("#[spec]", "#[spec(One)]");
+    let marks = ["property", "invariant", "termination", "initial", "sometimes"];
+    assert_none(marks.map(|mark| {
+        let own = format!("#[{mark}] pub fn twice(_: &System<Self>) -> bool {{ true }} }}");
+        refused(&format!("{}{own}", one.trim_end().trim_end_matches('}')), "twice(", "twice")
+    }));
+
+    let two = text(&(problem("One", "twice") + &problem("Two", "twice")), "");
+    let calm = "no_late_message_or_restart";
+    let late = text("", "").replace("type Input", "const LATE_MESSAGES: bool = true; type Input");
+    let good = "impl P { #[liveness] pub fn good(ho: &HeardOf<Self>) -> bool { ho.uniform() }";
+    assert_none([
+        refused(&two.replace("#[spec]", "#[spec(One, Two)]"), "", "twice"),
+        refused(&late.replace("claim", calm).replace("impl P {", good), "", calm),
+    ]);
 }
 
 /// The body of the helper `f` that an algorithm calls.

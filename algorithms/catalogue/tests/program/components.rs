@@ -69,6 +69,18 @@ fn every_form_is_checked() {
 }
 
 #[test]
+fn a_requirement_cannot_have_the_name_of_a_clause_of_the_contract() {
+    if !has_solver() {
+        return;
+    }
+    let claim = "#[property] pub fn input_stays(_: &System<Self>) -> bool { true } #[liveness";
+    let here = with_inner("clause", &[], &[]);
+    let inner = heardof_algorithms::text("short_last_voting").replacen("#[liveness", claim, 1);
+    fs::write(here.join("inner.rs"), inner).expect("the folder is writable");
+    expect(&here, PROVE, 2, "two requirements are called");
+}
+
+#[test]
 #[ignore = "slow"]
 fn a_counterexample_names_the_fields_of_a_component() {
     let here = project("fields", COMMIT, &[("        p.proposal\n", "        p.vote\n")]);

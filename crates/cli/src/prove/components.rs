@@ -6,6 +6,7 @@
 use super::cross_check;
 use crate::registry::{Entry, Registry};
 use crate::{Failure, Verdict};
+use heardof_core::describe::check_requirement_names;
 use heardof_core::ir::components::{Contract, with_contracts};
 use heardof_core::ir::{Algorithm, SpecKind, adversary, calls};
 use heardof_prove::condition::Problem;
@@ -62,6 +63,8 @@ pub(crate) fn contracts(algorithm: &Algorithm) -> Result<Algorithm, Failure> {
     } else {
         adversary::extended(algorithm).transpose().unwrap_or_else(|| with_contracts(algorithm))
     };
+    // A contract has clauses of its own beside the component's requirements.
+    let result = result.and_then(|all| check_requirement_names(&all).map(|()| all));
     result.map_err(|error| Failure::usage(format!("{} cannot be proved: {error}", algorithm.name)))
 }
 

@@ -13,7 +13,34 @@ use std::collections::BTreeMap;
 pub(crate) fn check(algorithm: &Algorithm) -> Result<(), DescribeError> {
     types(algorithm)?;
     rounds(&algorithm.rounds)?;
+    check_requirement_names(algorithm).map_err(DescribeError::Sort)?;
     algorithm.specs.iter().try_for_each(|spec| mark(algorithm, spec))
+}
+
+/// Refuses two functions of a specification with one name, whatever their marks and origins.
+/// Verdicts, the premises of a proof and proof records identify such a function by its name alone.
+pub fn check_requirement_names(algorithm: &Algorithm) -> Result<(), SortError> {
+    let mut known = BTreeMap::new();
+    for second in &algorithm.specs {
+        let Some(first) = known.insert(&second.name, second) else { continue };
+        let origin = match first.problem.as_ref().or(second.problem.as_ref()) {
+            Some(problem) => format!(", one of them in the problem `{problem}`"),
+            None => String::new(),
+        };
+
+        // The problems come first, then the `#[spec]` block, and last what the tools add.
+        let function = if first.problem.is_none() { &first.function } else { &second.function };
+        return Err(SortError {
+            function: function.name.clone(),
+            at: place(function),
+            message: format!(
+                "two requirements are called `{}`{origin}; rename the one that you have written, \
+                 or list fewer problems in `#[spec(..)]`",
+                second.name
+            ),
+        });
+    }
+    Ok(())
 }
 
 /// Where the body of a function begins.
