@@ -19,8 +19,13 @@ use heardof_core::ir::{Algorithm, Expr, ExprNode, Speaks, SpecKind, SpecText};
 use heardof_core::{Datum, Described, Phase, Set, Sort, describe};
 use heardof_node::proof::{Cause, FormatError, Record, Records, check};
 
+/// `method_edited` stands for a later version of this crate, so its `max` counts for no other file.
 fn source<P: Described>() -> Algorithm {
-    describe::<P>().unwrap()
+    let mut algorithm = describe::<P>().unwrap();
+    let mut surroundings = algorithm.take_surroundings();
+    surroundings.retain(|declaration| !declaration.contains("method_edited.rs"));
+    algorithm.add_surroundings(surroundings);
+    algorithm
 }
 
 /// The file after a successful proof, and after this change of the record.

@@ -1,6 +1,8 @@
 //! Ordinary Rust that the reader cannot evaluate is an error only if the algorithm uses it.
 
-use crate::meaning::{reading, text};
+use crate::meaning::{PROBLEMS, reading, text};
+use std::fs;
+use std::path::{Path, PathBuf};
 
 const CONDITION: &str = "only a build can evaluate this condition";
 
@@ -124,4 +126,67 @@ fn a_hiding_function_is_found_under_every_root_and_every_condition() {
     let unix = hiding.replace("crate::a", "super");
     let files = [("/src/a.rs", &*algorithm), ("/src/windows.rs", ""), ("/src/unix.rs", &unix)];
     expect(&files, Some("W::max`"));
+}
+
+/// A new package with these files. Roots are found in directories, so it is on disk.
+fn package(name: &str, files: &[(&str, &str)]) -> PathBuf {
+    let here = Path::new(env!("CARGO_TARGET_TMPDIR")).join("roots").join(name);
+    // It is there only if the test ran before.
+    let _ = fs::remove_dir_all(&here);
+    for (file, text) in [("Cargo.toml", "[package]")].iter().chain(files) {
+        let path = here.join(file);
+        fs::create_dir_all(path.with_file_name("")).expect("the directory is writable");
+        fs::write(path, text).expect("the directory is writable");
+    }
+    here
+}
+
+/// The messages of the errors in a file, and its surroundings.
+fn read_from_disk(file: &Path) -> (String, Vec<String>) {
+    let load = |path: &Path| fs::read(path);
+    let reading = heardof_reader::read(file, &load, PROBLEMS).expect("the file is there");
+    let found = heardof_reader::surroundings(&reading.files, &load).expect("a thread starts");
+    (reading.errors.into_iter().map(|error| error.message).collect(), Vec::from_iter(found))
+}
+
+#[test]
+fn a_hiding_function_is_found_under_every_kind_of_target() {
+    let algorithm = text("", "p.w = p.w.clone().max(W { a: true });");
+    let hiding = "impl crate::a::W { pub fn max(self, _: Self) -> Self { self } }";
+    let by_path = |up: &str| format!("#[path = \"{up}src/a.rs\"] mod a; {hiding}");
+    let by_name = format!("mod a; {hiding}");
+
+    for (file, root, declarations, other) in [
+        ("tests/a.rs", "tests/server.rs", &by_name, ("src/lib.rs", "")),
+        ("benches/b/a.rs", "benches/b/main.rs", &by_name, ("src/lib.rs", "")),
+        ("a.rs", "build.rs", &by_name, ("src/lib.rs", "")),
+        ("src/a.rs", "tests/server.rs", &by_path("../"), ("src/lib.rs", "mod a;")),
+        ("src/a.rs", "benches/b/main.rs", &by_path("../../"), ("src/lib.rs", "mod a;")),
+        ("src/a.rs", "src/bin/b/main.rs", &by_path("../../../"), ("src/lib.rs", "mod a;")),
+        ("src/a.rs", "x/y.rs", &by_path("../"), ("Cargo.toml", "path = '''\nx/y.rs'''")),
+        ("in/src/a.rs", "tests/server.rs", &by_path("../in/"), ("in/Cargo.toml", "")),
+        ("all/a.rs", "all/server.rs", &by_name, ("x/Cargo.toml", "path = '../all/server.rs'")),
+    ] {
+        let here = package("hiding", &[(file, &algorithm), (root, declarations), other]);
+        let (errors, surroundings) = read_from_disk(&here.join(file));
+        assert!(errors.contains("`crate::a::W::max`"), "{root}: {errors}");
+        assert!(surroundings.concat().contains("fn max"), "{root}: {surroundings:?}");
+    }
+}
+
+#[test]
+fn paths_are_resolved_in_a_test_only_if_no_program_has_the_file() {
+    let algorithm = text("use crate::f;", "p.bad = f();");
+    let helper = "use heardof::prelude::*; #[pure] pub fn f() -> bool { true }";
+    let root = format!("mod a; {helper}");
+
+    let here = package("paths", &[("tests/a.rs", &algorithm), ("tests/server.rs", &root)]);
+    assert_eq!(read_from_disk(&here.join("tests/a.rs")).0, "");
+
+    let test = format!("#[path = \"../src/a.rs\"] {root} use lax::*;");
+    let [alone, tested] = ["", &test].map(|test| {
+        let files = [("src/a.rs", &*algorithm), ("src/lib.rs", &root), ("tests/t.rs", test)];
+        read_from_disk(&package("paths", &files).join("src/a.rs"))
+    });
+    assert_eq!(alone, tested);
 }

@@ -1,7 +1,7 @@
 //! The files of a crate's modules. For example, `super` in `src/order/types.rs` is `src/order/mod.rs`
 //! or `src/order.rs`.
 
-use super::manifest::possible_roots;
+use super::manifest::{Reason, possible_roots};
 use super::tokens::{self, Item, Token, items};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
@@ -85,7 +85,7 @@ pub(super) struct Crates {
     pub(super) texts: BTreeMap<PathBuf, String>,
     /// The files that the nearest `lib.rs` or `main.rs` has, if it declares the file.
     pub(super) usual: BTreeSet<PathBuf>,
-    /// The other roots that declare the file.
+    /// The other roots that declare the file, and in which its paths are resolved.
     pub(super) other_roots: Vec<PathBuf>,
 }
 
@@ -93,20 +93,35 @@ impl Crates {
     pub(super) fn of(file: &Path, load: Load<'_>) -> Crates {
         let file = normalised(file);
         let usual = usual_roots(&file, load);
-        let possible = possible_roots(&file, load);
+        let mut possible = possible_roots(&file, load);
+        possible.extend(usual.iter().map(|root| (Reason::Program, root.clone())));
         let candidates =
-            BTreeSet::from_iter(possible.iter().chain(&usual).map(|it| normalised(it)));
+            BTreeSet::from_iter(possible.iter().map(|(why, it)| (*why, normalised(it))));
 
         let mut crates = Crates::default();
-        for root in candidates {
+        let mut tried = BTreeSet::new();
+        let mut has_program = false;
+        for (reason, root) in candidates {
+            // Every root adds its modules, in which a function may hide. But the record of a
+            // program does not depend on the imports of a test that includes the same file.
+            let resolves_paths = match reason {
+                Reason::Program => true,
+                Reason::Target => !has_program,
+                Reason::Position => false,
+            };
+            if !tried.insert(root.clone()) || !resolves_paths && crates.texts.contains_key(&root) {
+                continue;
+            }
+
             let tree = tree(root.clone(), load);
             if !tree.contains_key(&file) {
                 continue;
             }
 
+            has_program |= reason == Reason::Program;
             if usual.contains(&root) {
                 crates.usual.extend(tree.keys().cloned());
-            } else {
+            } else if resolves_paths {
                 crates.other_roots.push(root);
             }
             crates.texts.extend(tree);

@@ -103,9 +103,9 @@ fn an_edit_counts_if_a_name_of_the_algorithm_leads_to_it() {
 
 #[test]
 fn a_circle_of_files_ends() {
-    let text = "#[process] impl Process for A {} #[path = \"../src/a.rs\"] mod a;";
+    let text = "#[process] impl Process for A {} #[path = \"../loop/a.rs\"] mod a;";
 
     // Every file exists, down to a depth with far more files than the limits allow.
     let load = |file: &Path| (normalised(file).iter().count() <= 30).then(|| text.into());
-    assert_eq!(of_file(Path::new("src/a.rs"), &load).len(), 2);
+    assert_eq!(of_file(Path::new("loop/a.rs"), &load).len(), 2);
 }
