@@ -6,7 +6,9 @@ use crate::args;
 use crate::registry::{Entry, Registry};
 use crate::show::spinner;
 use crate::{Failure, Verdict};
-use heardof_core::Pid;
+use heardof_core::ir::inflow::Inflow;
+use heardof_core::ir::size_limits::SizeLimits;
+use heardof_core::{Datum, Pid};
 use heardof_drivers::terminal::print_event;
 use heardof_drivers::typed::default_input;
 use heardof_net::cluster::assumed_predicates;
@@ -51,6 +53,13 @@ pub(crate) fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Fail
                 .to_string()
         }
     };
+    let limits = SizeLimits::of(&entry.program());
+    // The driver reports an input that does not parse.
+    if let Ok(value) = Datum::parse(&input, &a.input) {
+        let checked = limits.check(Inflow::Input, &value);
+        checked.map_err(|why| Failure::usage(format!("--input {input}: {why}")))?;
+    }
+
     let mut options = Options::new(entry.fingerprint);
     (options.trace, options.storage) = (args.trace.clone(), args.storage.clone());
     (options.wait, options.linger, options.time_limit) = (args.wait, args.linger, args.time_limit);
@@ -68,7 +77,7 @@ pub(crate) fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Fail
     let banner = (!args.json).then(|| {
         format!("p{} of {}: {} with input {input}{predicates}", args.id, cluster.n(), entry.name)
     });
-    let process = Process { entry, args, cluster, input, options, banner };
+    let process = Process { entry, args, cluster, input, limits, options, banner };
     if args.long_lived || entry.program().lifetime().is_long_lived() {
         return long_lived::run(process);
     }
@@ -87,6 +96,7 @@ struct Process<'a> {
     args: &'a args::Run,
     cluster: Cluster,
     input: String,
+    limits: SizeLimits,
     options: Options,
     /// Its first line. It comes with the first event, so a process that fails to start says only
     /// why.
@@ -94,7 +104,7 @@ struct Process<'a> {
 }
 
 fn decide(
-    Process { entry, args, cluster, input, options, mut banner }: Process<'_>,
+    Process { entry, args, cluster, input, options, mut banner, .. }: Process<'_>,
 ) -> Result<Verdict, Failure> {
     let bar = spinner(args.json);
     bar.set_message(format!("p{} waits for the others", args.id));

@@ -4,8 +4,8 @@
 //! [`text`] prints and parses it, and [`sorts`] infers its types.
 
 pub use heardof_ir::{
-    adversary, calls, components, explain, growth, lifetime, objects, schedule, sorts, transfer,
-    typed,
+    adversary, calls, components, explain, growth, inflow, lifetime, objects, schedule,
+    size_limits, sorts, transfer, typed,
 };
 pub use heardof_model::ir::*;
 

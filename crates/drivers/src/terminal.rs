@@ -8,6 +8,8 @@ mod lines;
 use crate::json_values::{Reader, to_json};
 use heardof_core::history::Object;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::inflow::Inflow;
+use heardof_core::ir::size_limits::SizeLimits;
 use heardof_core::trace::Record;
 use heardof_core::typed::Typed;
 use heardof_core::{Datum, Sort};
@@ -23,6 +25,7 @@ use std::sync::mpsc::Receiver;
 pub struct Terminal<'a> {
     algorithm: &'a Algorithm,
     reads_requests: bool,
+    limits: SizeLimits,
     n: usize,
     /// Whether all events are printed as JSON, and not only outputs.
     is_json: bool,
@@ -43,10 +46,17 @@ pub struct Terminal<'a> {
 
 impl<'a> Terminal<'a> {
     /// The application of one of `n` processes. It prints `banner` before the first event.
-    pub fn new(typed: &'a Typed, n: usize, is_json: bool, banner: Option<String>) -> Self {
+    pub fn new(
+        typed: &'a Typed,
+        limits: SizeLimits,
+        n: usize,
+        is_json: bool,
+        banner: Option<String>,
+    ) -> Self {
         Terminal {
             algorithm: &typed.source,
             reads_requests: typed.reads_requests(),
+            limits,
             n,
             is_json,
             banner,
@@ -64,7 +74,7 @@ impl<'a> Terminal<'a> {
         }
     }
 
-    /// The number of input lines that were not requests.
+    /// The number of input lines that were not requests, or were beyond the limits.
     pub fn rejected_lines(&self) -> u64 {
         self.rejected
     }
@@ -113,6 +123,9 @@ impl Application for Terminal<'_> {
             let Line { number, request } = self.lines.as_ref()?.try_recv().ok()?;
             self.offered = number;
             match request {
+                Ok(request) if let Err(why) = self.limits.check(Inflow::Request, &request) => {
+                    self.reject(&why.to_string());
+                }
                 Ok(request) => {
                     self.unread.push_back(number);
                     self.unanswered.extend(self.answer_sort.as_ref().map(|_| number));

@@ -13,6 +13,8 @@ mod graph;
 mod sources;
 
 use crate::components::{Component, is_generated, written_name};
+use crate::inflow::Inflow;
+use crate::typed::flow::Taint;
 use crate::typed::forged::{self, ForgedNumbers};
 use crate::typed::{Typed, ghost};
 use builder::{Builder, Site, SiteKind};
@@ -45,6 +47,13 @@ pub struct Growth {
     state: sources::Taint,
     /// By the index of an [`Origin::Stored`].
     stored: Vec<Id>,
+    inflows: [sources::Taint; Inflow::ALL.len()],
+    /// By the index of an [`Origin::Supplied`].
+    supplied: Vec<Id>,
+    /// The results of calculations, and the numbers that are compared with a large one. The
+    /// conditions assume a size of all trusted numbers, but can make use of it only for these: the
+    /// others behave like small numbers in the same order.
+    exposed: Vec<Id>,
     /// The sizes for which the components are proved, and the numbers that they are given.
     limit: Scale,
     arguments: Vec<Argument>,
@@ -56,7 +65,7 @@ pub struct Growth {
     marked: ForgedNumbers,
 }
 
-/// The result of `input` or `parameters` of a component.
+/// The result of a function that supplies an [`Inflow`] of a component.
 struct Argument {
     function: String,
     value: Id,
@@ -101,12 +110,20 @@ impl Growth {
     pub fn of(typed: &Typed) -> Growth {
         let sources = Sources::of(typed);
         let mut builder = Builder::build(typed, &sources);
-        let stored = (0..sources.stored.len()).map(|k| builder.point(Origin::Stored(k))).collect();
+        let stored = builder.points((0..sources.stored.len()).map(Origin::Stored));
+        let supplied = builder.points((0..sources.supplied.len()).map(Origin::Supplied));
+        let mut exposed = builder.points(sources.operands.keys().copied().map(Origin::Result));
+        let compared =
+            Vec::from_iter(sources.compared.iter().map(|all| builder.points(all.iter().copied())));
         let results = Vec::from_iter(sources.results.iter().map(|all| builder.largest(all)));
 
         let Builder { graph, sites, .. } = builder;
         let solver = Solver::new(graph);
         let least = solver.solve(LEAST);
+        let has_large =
+            |all: &Vec<Id>| all.iter().any(|id| least[*id] >= power_of_two(TRUSTED_BITS));
+        exposed.extend(compared.into_iter().filter(has_large).flatten());
+
         let marked = ForgedNumbers::of(typed);
         let forged = marked.calculations.keys().chain(&marked.sizes).copied().collect();
         let mut growth = Growth {
@@ -114,6 +131,9 @@ impl Growth {
             sites,
             state: sources.state,
             stored,
+            inflows: sources.inflows,
+            supplied,
+            exposed,
             limit: UNLIMITED,
             arguments: vec![],
             least,
@@ -180,6 +200,29 @@ impl Growth {
         Sizes { rounds, inputs, entries }
     }
 
+    /// For each [`Inflow`]: the numbers that must be within the [sizes](Growth::sizes), each with
+    /// its bits. All others may range over their types at once.
+    pub(crate) fn assumed_bits(&self) -> [Taint<u32>; Inflow::ALL.len()] {
+        let Sizes { rounds, inputs, entries } = self.sizes();
+        let Some(bits) = inputs else { return Default::default() };
+        let [rounds, entries] = [rounds, entries].map(|bits| bits.unwrap_or(u64::BITS));
+        let scale = [rounds, bits, entries, MAX_PROCESSES.ilog2()];
+
+        let mut free = vec![];
+        for id in &self.supplied {
+            free.push(*id);
+            if !self.fits(scale, &self.solver.solve_except(scale, &free), &self.exposed) {
+                free.pop();
+            }
+        }
+
+        let limit = |origin: &Origin| {
+            matches!(origin, Origin::Supplied(k) if !free.contains(&self.supplied[*k]))
+                .then_some(bits)
+        };
+        self.inflows.each_ref().map(|inflow| inflow.filter_map(&limit))
+    }
+
     /// The functions that may give a component a number that its own proof does not cover.
     pub fn oversized_arguments(&self) -> Vec<&str> {
         let is_oversized = |argument: &&Argument| {
@@ -242,15 +285,18 @@ impl Growth {
             || self.marked.sizes.contains(&site.address)
     }
 
-    /// Whether every site without a condition fits, and the conditions of the others assume nothing
-    /// false.
     fn stays_slow(&self, scale: Scale) -> bool {
-        let bounds = self.solver.solve(scale);
-        if self.sites.iter().any(|site| !self.is_marked(site) && exceeds(site, &bounds)) {
+        self.fits(scale, &self.solver.solve(scale), &self.stored)
+    }
+
+    /// Whether every site without a condition fits, and the conditions of the others assume nothing
+    /// false of their operands and of the `assumed` points.
+    fn fits(&self, scale: Scale, bounds: &[f64], assumed: &[Id]) -> bool {
+        if self.sites.iter().any(|site| !self.is_marked(site) && exceeds(site, bounds)) {
             return false;
         }
 
-        let outgrows = |argument: &Argument| argument.fits(&self.least) && !argument.fits(&bounds);
+        let outgrows = |argument: &Argument| argument.fits(&self.least) && !argument.fits(bounds);
         let is_beyond = scale.iter().zip(self.limit).any(|(bits, limit)| *bits > limit);
         if is_beyond || self.arguments.iter().any(outgrows) {
             return false;
@@ -266,9 +312,7 @@ impl Growth {
             _ => &[],
         });
         scale.iter().all(|bits| *bits < TRUSTED_BITS)
-            && operands
-                .chain(&self.stored)
-                .all(|id| bounds[*id] < trusted || self.least[*id] >= trusted)
+            && operands.chain(assumed).all(|id| bounds[*id] < trusted || self.least[*id] >= trusted)
     }
 }
 

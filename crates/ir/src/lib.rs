@@ -11,6 +11,7 @@ pub mod components;
 pub mod describe;
 pub mod explain;
 pub mod growth;
+pub mod inflow;
 #[cfg(not(feature = "canaries"))]
 mod injected_bug;
 #[cfg(feature = "canaries")]
@@ -18,6 +19,7 @@ pub mod injected_bug;
 pub mod lifetime;
 pub mod objects;
 pub mod schedule;
+pub mod size_limits;
 pub mod sorts;
 pub mod transfer;
 pub mod typed;

@@ -15,6 +15,8 @@ use crate::versions::{Decodes, Versions};
 use crate::{instances, long_lived};
 use heardof_core::assumptions::{self, Assumption, Guarantee, Kind};
 use heardof_core::describe::{Described, describe};
+use heardof_core::ir::inflow::Inflow;
+use heardof_core::ir::size_limits::SizeLimits;
 use heardof_core::ir::typed::Typed;
 use heardof_core::trace::Header;
 use heardof_core::value::digest_bytes;
@@ -91,6 +93,7 @@ impl<P: Described> Runtime<P> {
 #[derive(Clone)]
 pub(crate) struct Checked {
     typed: Arc<Typed>,
+    limits: Arc<SizeLimits>,
     options: ServeOptions,
     pub(crate) extensions: Extensions,
     allows_rotation: bool,
@@ -144,7 +147,7 @@ impl<P: Described> Builder<P> {
     }
 
     /// With `true`, a [proof record](Builder::proof) that does not cover the algorithm is only a
-    /// warning. This is for experiments.
+    /// warning, and parameters may be larger than the proof assumes. This is for experiments.
     pub fn allow_unproved(self, is_allowed: bool) -> Self {
         Builder { allows_unproved: is_allowed, ..self }
     }
@@ -221,7 +224,7 @@ impl<P: Described> Builder<P> {
     ///
     /// # Errors
     /// [`Error::Failed`] with the cause, such as an address in use, the directory of another
-    /// process, a lost state, or parameters that the algorithm's assumptions exclude.
+    /// process, a lost state, or parameters or an input that the algorithm's assumptions exclude.
     pub fn start(self, input: P::Input) -> Pending<Runtime<P>> {
         let checked = self.check_long_lived();
         spawn(checked.and_then(|checked| self.prepare(checked, input, &mut random_number)))
@@ -231,7 +234,8 @@ impl<P: Described> Builder<P> {
     /// [`start`](Builder::start).
     ///
     /// When a peer has started an instance, `join` gives the input of this process. With `None` it
-    /// stays out until its own [`propose`](Runtime::propose), and keeps the messages until then.
+    /// stays out until its own [`propose`](Runtime::propose), and keeps the messages until then. An
+    /// input that `propose` would refuse counts as `None`.
     ///
     /// # Errors
     /// As for [`start`](Builder::start).
@@ -280,6 +284,7 @@ impl<P: Described> Builder<P> {
         let cluster = &self.cluster;
         let me = cluster.process(self.id).map_err(failed)?;
         let parameters: P::Parameters = cluster.parameters().map_err(failed)?;
+        checked.limits.check_value(Inflow::Input, &input).map_err(failed)?;
         let typed = checked.typed.clone();
         checked.extensions.recording = self.recording.clone().map(|file| {
             let fingerprint = typed.source.fingerprint();
@@ -309,7 +314,7 @@ impl<P: Described> Builder<P> {
     pub(crate) fn prepare_instances(
         self,
         checked: Checked,
-        join: instances::JoinWith<P>,
+        mut join: instances::JoinWith<P>,
         seed: u64,
     ) -> Result<Prepared<P, instances::Driver<P>, Instances>, Error> {
         let me = self.cluster.process(self.id).map_err(failed)?;
@@ -321,6 +326,10 @@ impl<P: Described> Builder<P> {
         let directory = self.storage.as_deref().map(directory);
         let results = Results::new(members, &self.cluster.name, keys, directory);
         let halts = Halts::new(self.cluster.n());
+        let limits = checked.limits.clone();
+        let join = Box::new(move |instance| {
+            join(instance).filter(|input| limits.check_value(Inflow::Input, input).is_ok())
+        });
         let driver =
             instances::Driver::new(parameters, join, rotates, results, self.validator(), halts);
         Ok(self.assemble(me, checked, seed, driver, Arc::default()))
@@ -357,6 +366,13 @@ impl<P: Described> Builder<P> {
         options.grace = (!assumed.is_empty()).then_some(cluster.round_timeout);
 
         let typed = Typed::new(&algorithm).map_err(failed)?;
+        let limits = SizeLimits::of(&typed);
+        if unproved.is_none() && !self.allows_unproved {
+            limits.check_value(Inflow::Parameters, &parameters).map_err(|why| {
+                failed(format!("{why}; to start without a proof, set `Builder::allow_unproved`"))
+            })?;
+        }
+
         let mut extensions = Extensions::default();
         extensions.checks_amnesia = true;
         extensions.is_guarded = true;
@@ -367,6 +383,7 @@ impl<P: Described> Builder<P> {
         unchecked.retain(|a| a.kind == Kind::Initial && a.guarantee == Guarantee::NotGuaranteed);
         Ok(Checked {
             typed: Arc::new(typed),
+            limits: Arc::new(limits),
             options,
             extensions,
             allows_rotation: false,
@@ -388,11 +405,11 @@ impl<P: Described> Builder<P> {
         W: Work<P, Job = M::Job<P>>,
     {
         let Builder { cluster, storage, queue_limit, on_event, .. } = self;
-        let Checked { typed, options, extensions, unchecked, unproved, .. } = checked;
+        let Checked { typed, limits, options, extensions, unchecked, unproved, .. } = checked;
         let options = ServeOptions { storage, seed, ..options };
 
         let inbox = Arc::new(Inbox::new(queue_limit));
-        let runtime = Runtime::new(inbox.clone(), feed, DEFAULT_TIMEOUT);
+        let runtime = Runtime::new(inbox.clone(), feed, limits, DEFAULT_TIMEOUT);
         let (sender, pending) = channel();
         let mut worker = Worker::new(work, inbox, extensions, on_event);
         worker.unchecked = unchecked;

@@ -11,6 +11,8 @@ use crate::long_lived::{Job, Watcher, Wrap};
 use crate::outputs::{ELEMENTS_PER_FETCH, Outputs};
 use crate::payload;
 use heardof_core::Process;
+use heardof_core::ir::inflow::Inflow;
+use heardof_core::ir::size_limits::SizeLimits;
 use heardof_core::value::{Value, encoded};
 use heardof_language::problems::Linearizable;
 use heardof_log::internal::known;
@@ -26,6 +28,9 @@ use std::time::Duration;
 /// [`Error::is_not_executed`] tells whether a failed request may
 /// have had an effect. A request fails at once if the [queue is full](Runtime::ready), and when its
 /// [time-out](Runtime::with_timeout) passes.
+///
+/// If the algorithm calculates with a number of a request or an input, its proof may assume a size
+/// of it. A larger number gets an [`Error::Refused`] that is not transient, and has no effect.
 pub struct Runtime<P: Process, M: Mode = LongLived> {
     owner: Arc<Owner<M::Job<P>>>,
     timeout: Duration,
@@ -65,6 +70,7 @@ mod sealed {
 struct Owner<J> {
     inbox: Arc<Inbox<J>>,
     feed: Arc<Feed>,
+    limits: Arc<SizeLimits>,
 }
 
 impl<J> Drop for Owner<J> {
@@ -86,8 +92,13 @@ impl<P: Process, M: Mode> std::fmt::Debug for Runtime<P, M> {
 }
 
 impl<P: Process, M: Mode> Runtime<P, M> {
-    pub(crate) fn new(inbox: Arc<Inbox<M::Job<P>>>, feed: Arc<Feed>, timeout: Duration) -> Self {
-        Runtime { owner: Arc::new(Owner { inbox, feed }), timeout }
+    pub(crate) fn new(
+        inbox: Arc<Inbox<M::Job<P>>>,
+        feed: Arc<Feed>,
+        limits: Arc<SizeLimits>,
+        timeout: Duration,
+    ) -> Self {
+        Runtime { owner: Arc::new(Owner { inbox, feed, limits }), timeout }
     }
 
     /// A handle of the same process whose requests have this time-out instead of 30 seconds.
@@ -120,6 +131,19 @@ impl<P: Process, M: Mode> Runtime<P, M> {
         self.owner.inbox.ended()
     }
 
+    /// Queues a job that gives `value` to the algorithm, unless a number in it is too large.
+    fn supply<V: Value, T>(
+        &self,
+        inflow: Inflow,
+        value: V,
+        job: impl FnOnce(V, Ticket<T>) -> M::Job<P>,
+    ) -> Pending<T> {
+        match self.owner.limits.check_value(inflow, &value) {
+            Ok(()) => self.send(value, job),
+            Err(too_large) => known(Err(Error::Refused(too_large.to_string().into()))),
+        }
+    }
+
     /// Queues a job whose content is `value`.
     fn send<V: Value, T>(
         &self,
@@ -141,7 +165,7 @@ impl<P: Process> Runtime<P, LongLived> {
     /// completes after that round. Requests take turns in the order of the calls. What becomes of
     /// one is up to the algorithm: Raft drops it if the election fails.
     pub fn request(&self, request: P::Request) -> Pending<()> {
-        self.send(request, Job::Request)
+        self.supply(Inflow::Request, request, Job::Request)
     }
 
     /// Reads the state of this process, which may lag behind that of others. `read` runs on the
@@ -185,7 +209,7 @@ impl<P: Linearizable> Runtime<P, LongLived> {
     /// [`Error::Unknown`] if the algorithm has dropped or abandoned the
     /// operation, or has read it before the time-out. It may then take effect at any time, or never.
     pub fn call(&self, operation: P::Request) -> Pending<P::Answer> {
-        self.send(operation, |operation, ticket| {
+        self.supply(Inflow::Request, operation, |operation, ticket| {
             Job::Call(operation.to_datum(), until_answered(ticket))
         })
     }
@@ -319,7 +343,12 @@ impl<P: Process> Runtime<P, Instances> {
     }
 
     fn propose_with(&self, instance: u64, input: P::Input, check: Check) -> Pending<P> {
-        self.send(input, |input, ticket| instances::Job::Propose { instance, input, check, ticket })
+        self.supply(Inflow::Input, input, |input, ticket| instances::Job::Propose {
+            instance,
+            input,
+            check,
+            ticket,
+        })
     }
 
     /// A certificate of the decision of an instance, for a [`Verifier`](crate::Verifier). Completes

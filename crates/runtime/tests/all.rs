@@ -16,6 +16,7 @@ mod repair;
 mod requests;
 mod safeguards;
 mod signed_log;
+mod size_limits;
 mod stable_log;
 mod store;
 mod support;

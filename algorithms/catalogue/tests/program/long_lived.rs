@@ -2,6 +2,7 @@
 //! the specification.
 
 mod progress;
+mod size_limits;
 
 use heardof_core::trace::{Budget, Claim, NO_DIGEST, Record, Replayer, RoundRecord, Trace};
 use heardof_core::{Machine, Native};

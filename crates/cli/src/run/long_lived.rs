@@ -10,7 +10,7 @@ use heardof_sim::Lasting;
 use std::time::Duration;
 
 pub(super) fn run(
-    Process { entry, args, cluster, input, options, banner }: Process<'_>,
+    Process { entry, args, cluster, input, limits, options, banner }: Process<'_>,
 ) -> Result<Verdict, Failure> {
     if cluster.transport == TransportKind::Udp && args.storage.is_some() && !args.json {
         eprintln!(
@@ -37,7 +37,7 @@ pub(super) fn run(
         session.options.wait = Duration::MAX;
     }
 
-    let mut terminal = Terminal::new(&typed, cluster.n(), args.json, banner);
+    let mut terminal = Terminal::new(&typed, limits, cluster.n(), args.json, banner);
     let outcome =
         entry.typed.run_long_lived(&cluster, args.id, &input, &session, &mut terminal)?.outcome;
     if args.json {

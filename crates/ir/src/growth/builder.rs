@@ -61,6 +61,11 @@ impl<'a> Builder<'a> {
             builder.graph.define(point, Rule::Stored(values), *ceiling as f64);
         }
 
+        for (index, ceiling) in sources.supplied.iter().enumerate() {
+            let point = builder.point(Origin::Supplied(index));
+            builder.graph.define(point, Rule::Given(Quantity::Inputs), *ceiling as f64);
+        }
+
         let once = builder.constant(1);
         let is_helper = |f: &&Function| typed.helpers.iter().any(|other| std::ptr::eq(*f, other));
         for root in typed.all_functions().filter(|f| !is_helper(f)) {
@@ -86,14 +91,20 @@ impl<'a> Builder<'a> {
                 Origin::Constant(number) => Rule::Constant(number as f64),
                 Origin::Given(quantity) => Rule::Given(quantity),
                 Origin::N => Rule::Given(Quantity::Processes),
-                Origin::Stored(_) | Origin::Result(_) => Rule::Constant(f64::INFINITY),
+                Origin::Stored(_) | Origin::Supplied(_) | Origin::Result(_) => {
+                    Rule::Constant(f64::INFINITY)
+                }
             })
         })
     }
 
+    pub(super) fn points(&mut self, origins: impl IntoIterator<Item = Origin>) -> Vec<Id> {
+        origins.into_iter().map(|origin| self.point(origin)).collect()
+    }
+
     /// The largest of these.
     pub(super) fn largest(&mut self, origins: &Origins) -> Id {
-        let points = origins.iter().map(|origin| self.point(*origin)).collect();
+        let points = self.points(origins.iter().copied());
         self.graph.add(Rule::Max(points))
     }
 

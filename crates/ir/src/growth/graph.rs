@@ -127,8 +127,13 @@ impl Solver {
 
     /// The bound on each point.
     pub(super) fn solve(&self, scale: Scale) -> Vec<f64> {
+        self.solve_except(scale, &[])
+    }
+
+    /// The same if the `free` ones among the [given](Rule::Given) points range over their types.
+    pub(super) fn solve_except(&self, scale: Scale, free: &[Id]) -> Vec<f64> {
         let bounds = vec![Bound::NONE; self.graph.rules.len()];
-        let mut solution = Solution { graph: &self.graph, scale, bounds };
+        let mut solution = Solution { graph: &self.graph, scale, free, bounds };
         self.components.iter().for_each(|component| solution.solve(component));
         solution.bounds.iter().map(|bound| bound.floor).collect()
     }
@@ -137,6 +142,7 @@ impl Solver {
 struct Solution<'a> {
     graph: &'a Graph,
     scale: Scale,
+    free: &'a [Id],
     bounds: Vec<Bound>,
 }
 
@@ -229,6 +235,7 @@ impl Solution<'_> {
         let of = |operand: &Id| self.bounds[*operand];
         let bound = match &self.graph.rules[id] {
             Rule::Constant(number) => Bound::constant(*number),
+            Rule::Given(_) if self.free.contains(&id) => Bound::NONE,
             Rule::Given(quantity) => Bound::constant(self.given(*quantity)),
             Rule::Stored(all) | Rule::Max(all) => {
                 all.iter().map(of).fold(Bound::constant(0.0), Bound::max)

@@ -5,6 +5,7 @@
 
 use super::graph::Quantity;
 use crate::adversary::Extension;
+use crate::inflow::Inflow;
 use crate::typed::flow::{self, Flow, Rules};
 use crate::typed::{
     AdapterOp, Builtin, ConsumerOp, ContextOp, Expr, FunctionOp, HeardOfOp, MailboxOp, MapOp,
@@ -24,6 +25,8 @@ pub(super) enum Origin {
     N,
     /// A number of the state before the round, by its index in [`Sources::stored`].
     Stored(usize),
+    /// A number of an [`Inflow`], by its index in [`Sources::supplied`].
+    Supplied(usize),
     /// The result of the expression at this [address].
     Result(usize),
 }
@@ -44,7 +47,12 @@ pub(super) struct Sources {
     pub(super) operators: BTreeMap<usize, Op>,
     /// By the index of a helper.
     pub(super) results: Vec<Origins>,
-    request: Taint,
+    /// Each [`Inflow`], with an [`Origin::Supplied`] for each number.
+    pub(super) inflows: [Taint; Inflow::ALL.len()],
+    /// For each of these: the largest magnitude of its type.
+    pub(super) supplied: Vec<u64>,
+    /// The groups of numbers that may be compared with each other.
+    pub(super) compared: BTreeSet<Origins>,
 }
 
 pub(super) fn address(e: &Expr) -> usize {
@@ -80,15 +88,24 @@ fn given(quantity: Quantity) -> Taint {
 
 /// A late message travels in a request, but it is no input. The extended `send` passes it on only
 /// if the written one has returned it before, and so it has the origins of that result.
-fn request(typed: &Typed) -> Taint {
-    if Extension::of(&typed.source).is_none() {
-        return given(Quantity::Inputs);
+fn origins_of(inflow: Inflow, typed: &Typed, supplied: &mut Vec<u64>) -> Taint {
+    let mut of_sort = |sort: &Sort| {
+        let mut origins = Taint::of_sort::<Sources>(sort, &mut |number| {
+            supplied.push(ceiling(number));
+            Origin::Supplied(supplied.len() - 1)
+        });
+        // The stated size is one for all numbers, whatever their types.
+        origins.join(&given(Quantity::Inputs));
+        origins
+    };
+    if inflow != Inflow::Request || Extension::of(&typed.source).is_none() {
+        return of_sort(inflow.sort(&typed.source));
     }
 
     let Sort::Struct(_, parts) = &typed.source.request else { unreachable!("it is extended") };
-    let origins = parts.iter().map(|(name, _)| match *name {
+    let origins = parts.iter().map(|(name, sort)| match *name {
         "late" => Taint::default(),
-        _ => given(Quantity::Inputs),
+        _ => of_sort(sort),
     });
     Taint::record(origins.enumerate())
 }
@@ -100,11 +117,14 @@ impl Sources {
             stored.push((ceiling(sort), Origins::new()));
             Origin::Stored(stored.len() - 1)
         });
-        let request = request(typed);
-        let sources = Sources { state: state.clone(), stored, request, ..Sources::default() };
+        let mut supplied = vec![];
+        let inflows = Inflow::ALL.map(|inflow| origins_of(inflow, typed, &mut supplied));
+        let [input, parameters, _] = inflows.clone();
+        let sources =
+            Sources { state: state.clone(), stored, inflows, supplied, ..Sources::default() };
         let mut flow = Flow::new(typed, sources);
 
-        let [first, _] = flow.run(&typed.init, vec![given(Quantity::Inputs)]);
+        let [first, _] = flow.run(&typed.init, vec![input]);
         flow.rules.store(&state, &first);
         for round in &typed.rounds {
             let [mut received, _] = flow.run(&round.send, vec![state.clone()]);
@@ -119,7 +139,7 @@ impl Sources {
             flow.rules.store(&state, &next);
         }
 
-        let of_phase = [Quantity::Rounds, Quantity::Processes, Quantity::Inputs].map(given);
+        let of_phase = [given(Quantity::Rounds), given(Quantity::Processes), parameters];
         typed.halted.iter().for_each(|halted| _ = flow.run(halted, vec![state.clone()]));
         typed.coordinator.iter().for_each(|f| _ = flow.run(f, of_phase.to_vec()));
         typed.faults.iter().for_each(|f| _ = flow.run(f, of_phase[2..].to_vec()));
@@ -164,8 +184,8 @@ impl Rules for Sources {
     fn provided(&self, ty: &Type) -> Taint {
         match ty {
             Type::Phase => given(Quantity::Rounds),
-            Type::Parameters => given(Quantity::Inputs),
-            Type::Request => self.request.clone(),
+            Type::Parameters => self.inflows[Inflow::Parameters as usize].clone(),
+            Type::Request => self.inflows[Inflow::Request as usize].clone(),
             // `result` knows the operations that give a small number.
             Type::Usize | Type::U32 => self.literal(u64::MAX),
             _ => Taint::default(),
@@ -187,6 +207,13 @@ impl Rules for Sources {
             self.operators.insert(address(e), op);
         }
         Taint::of(Origin::Result(address(e)))
+    }
+
+    fn comparison(&mut self, values: &Taint) {
+        if values.whole.len() > 1 && !self.compared.contains(&values.whole) {
+            self.compared.insert(values.whole.clone());
+        }
+        values.parts.keys().for_each(|index| self.comparison(&values.part(*index)));
     }
 
     fn capacity(&mut self, e: &Expr, items: &Taint) {

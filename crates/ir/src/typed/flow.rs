@@ -26,8 +26,8 @@ pub(crate) trait Rules {
     /// restores it.
     type Context: Clone + Ord;
 
-    /// Whether the analysis follows the order of statements, and tells the variants of an enum
-    /// apart.
+    /// Whether the analysis follows the order of statements, and tells apart the variants of an
+    /// enum, and the keys and values of a `BTreeMap`.
     const IS_PRECISE: bool;
 
     fn context(&self) -> Self::Context;
@@ -41,6 +41,8 @@ pub(crate) trait Rules {
     fn native(&self, arguments: &[Taint<Self::Origin>]) -> Taint<Self::Origin>;
     /// The result of an arithmetic operator.
     fn calculation(&mut self, e: &Expr, operands: &[Taint<Self::Origin>]) -> Taint<Self::Origin>;
+    /// Notes that the values with this joint taint may be compared with each other.
+    fn comparison(&mut self, _: &Taint<Self::Origin>) {}
     /// Notes that `e` reserves memory for this many items.
     fn capacity(&mut self, e: &Expr, items: &Taint<Self::Origin>);
     /// The result of a built-in operation, unless it follows from the signature. `operands` are the
@@ -116,7 +118,11 @@ impl<O: Clone + Ord> Taint<O> {
         let mut of = |sort: &Sort| Taint::of_sort::<R>(sort, origin);
         match sort {
             _ if let Some(element) = sort.as_sequence() => of(element),
-            _ if let Some(contents) = sort.as_btree() => Taint::flat(of(contents).all()),
+            _ if !R::IS_PRECISE
+                && let Some(contents) = sort.as_btree() =>
+            {
+                Taint::flat(of(contents).all())
+            }
             Sort::Option(content) | Sort::Set(content) => of(content),
             Sort::Map(key, value) => Taint::record([(0, of(key)), (1, of(value))]),
             Sort::Tuple(sorts) => Taint::record(sorts.iter().map(of).enumerate()),
@@ -138,6 +144,12 @@ impl<O: Clone + Ord> Taint<O> {
     /// The origins of all parts.
     pub(crate) fn all(&self) -> BTreeSet<O> {
         self.whole.iter().cloned().chain(self.parts.values().flat_map(Taint::all)).collect()
+    }
+
+    /// The same parts with other origins.
+    pub(crate) fn filter_map<T: Ord>(&self, map: &dyn Fn(&O) -> Option<T>) -> Taint<T> {
+        let parts = self.parts.iter().map(|(index, part)| (*index, part.filter_map(map)));
+        Taint { whole: self.whole.iter().filter_map(map).collect(), parts: parts.collect() }
     }
 
     pub(crate) fn join(&mut self, other: &Self) {
@@ -230,9 +242,12 @@ impl<'a, R: Rules> Flow<'a, R> {
                 let operands = self.eval_all(e.children(), variables);
                 self.rules.calculation(e, &operands)
             }
-            Node::Op(..) | Node::Not(_) | Node::Lambda(_) | Node::If(..) => {
-                self.either(e.children(), variables)
+            Node::Op(..) => {
+                let operands = self.either(e.children(), variables);
+                self.rules.comparison(&operands);
+                operands
             }
+            Node::Not(_) | Node::Lambda(_) | Node::If(..) => self.either(e.children(), variables),
             Node::Construct(constructor, fields, base) => {
                 let mut parts = vec![];
                 for (member, field) in fields {
@@ -372,6 +387,7 @@ impl<'a, R: Rules> Flow<'a, R> {
             old.join(&self.of(&instance, receiver));
         }
 
+        instance.0.iter().for_each(|values| self.rules.comparison(values));
         let result = self.rules.result(e, op, &operands);
         if matches!(op, Builtin::Consumer(_)) {
             self.rules.restore(outside);
