@@ -16,6 +16,7 @@ pub(crate) mod substitution;
 
 pub use contract::{Clause, Contract, with_claimed_contracts, with_contracts};
 
+use crate::inflow::Inflow;
 use crate::sorts::{SortError, Ty};
 use crate::typed::{Expr, Node, Typed};
 use heardof_model::ir::local::COMPONENT;
@@ -53,6 +54,12 @@ impl Component {
     /// Whether its requests come from its function `request`, and not from the application.
     pub fn has_own_requests(&self, outer: &Algorithm) -> bool {
         self.can_have_own_requests(outer) && outer.function(&self.member("request")).is_some()
+    }
+
+    /// The names of the functions that supply its inflows, also of those that are not written.
+    pub(crate) fn suppliers(&self, outer: &Algorithm) -> Vec<String> {
+        let is_own = |it: &Inflow| *it != Inflow::Request || self.can_have_own_requests(outer);
+        Inflow::ALL.into_iter().filter(is_own).map(|inflow| self.member(inflow.name())).collect()
     }
 
     fn can_have_own_requests(&self, outer: &Algorithm) -> bool {

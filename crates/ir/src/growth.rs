@@ -252,7 +252,7 @@ impl Growth {
             *limit = bits.map_or(*limit, |bits| bits.min(*limit));
         }
 
-        let functions = ["input", "parameters"].map(|name| component.member(name));
+        let functions = component.suppliers(&outer.source);
         for (index, helper) in outer.helpers.iter().enumerate() {
             self.arguments.extend(functions.contains(&helper.name).then(|| Argument {
                 function: helper.name.clone(),

@@ -172,9 +172,7 @@ pub(super) fn go_ahead_if(condition: &str) -> String {
 /// Refuses an inherent function that would be taken for an optional one of the component.
 fn check_reserved(outer: &Algorithm, component: &Component) -> Result<(), SortError> {
     let placeholder = &outer.rounds[component.rounds.start].update.body;
-    let request = component.can_have_own_requests(outer).then_some("request");
-    for name in ["parameters", "update"].into_iter().chain(request) {
-        let name = component.member(name);
+    for name in component.suppliers(outer).into_iter().chain([component.member("update")]) {
         let is_call = |e: &Expr| matches!(&e.node, ExprNode::Call(called, _) if *called == name);
         let is_declared = placeholder.as_ref().is_ok_and(|body| body.any(&is_call));
         if let Some(other) = outer.function(&name).filter(|_| !is_declared) {

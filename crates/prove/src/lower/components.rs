@@ -122,7 +122,7 @@ impl<'a> Assembly<'a> {
     /// The conditions under which the field of each component goes through a run of it.
     pub(super) fn component_assumptions(&mut self) {
         if !self.world.contracts.is_empty() {
-            self.small_inputs();
+            self.small_inflows();
         }
 
         for contract in self.world.contracts.clone().iter() {
@@ -247,9 +247,9 @@ impl<'a> Assembly<'a> {
         self.owe(Subject::Algorithm, caller, &draft, &obligations);
     }
 
-    /// The proof of a component assumes a size of its inputs and parameters. The outer algorithm
+    /// The proof of a component assumes a size of what flows into it. The outer algorithm
     /// may have forged or fast numbers, and numbers that have grown over many rounds.
-    fn small_inputs(&mut self) {
+    fn small_inflows(&mut self) {
         for function in Growth::of(self.algorithm).oversized_arguments() {
             let why = format!(
                 "the component calculates with the result of `{function}`, which may be forged or \
