@@ -13,9 +13,9 @@ use crate::machine::digests::Digest;
 use crate::machine::programs::{Attestation, Rank};
 use crate::machine::{FaultCell, InnerMachine};
 use crate::note::Notes;
+use crate::note::earlier_digest::EarlierDigest;
 use crate::program_id::ProgramId;
 use crate::state::fault::StateFault;
-use crate::stored::earlier_digest::EarlierDigest;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The files of a data directory that are about earlier runs.
