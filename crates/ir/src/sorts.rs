@@ -54,6 +54,7 @@ pub(crate) use collections::item_of;
 pub(crate) use derived::infer_derived;
 pub(crate) use methods::instance;
 pub(crate) use numbers::calculates;
+pub(crate) use written::written;
 
 /// The most nodes in a type; a struct or enum counts as one. `let b = (a, a);` doubles a type.
 const MAX_TYPE_SIZE: usize = 500;

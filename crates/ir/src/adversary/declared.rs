@@ -7,9 +7,9 @@
 //! restarts crashes
 //! ```
 
-use crate::components::import::{state_parameter, written};
+use crate::components::import::state_parameter;
 use crate::components::substitution::template;
-use crate::sorts::Ty;
+use crate::sorts::{Ty, written};
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::local::{ADVERSARY, RESTART};
 use heardof_model::ir::{Algorithm, Expr, Function, Sort};

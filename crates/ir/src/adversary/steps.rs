@@ -13,10 +13,9 @@
 use super::declared::{Declared, uncalled};
 use super::fields::{Restart, mentions_field, uses_whole_state};
 use super::silence::guard_answers;
-use crate::components::import::written;
 use crate::components::substitution::template;
 use crate::components::{error_at, function};
-use crate::sorts::{SortError, Ty, callable};
+use crate::sorts::{SortError, Ty, callable, written};
 use crate::typed::{self, Builtin, Resolution, Typed};
 use heardof_model::Datum;
 use heardof_model::ir::ascription::Ascription;

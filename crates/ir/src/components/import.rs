@@ -6,7 +6,7 @@
 
 use super::substitution::{applied, rename, template};
 use super::{Component, error_at};
-use crate::sorts::{SortError, Ty, callable};
+use crate::sorts::{SortError, Ty, callable, written};
 use crate::typed::{
     Builtin, ContextOp, Derived, FunctionOp, HeardOfOp, Resolution, StdFunction, StdOption,
     SystemOp,
@@ -368,14 +368,6 @@ pub(crate) fn state_parameter(params: &mut [String]) -> Expr {
         params[0] = "$state".into();
     }
     Expr::new(ExprNode::Var(params[0].clone()))
-}
-
-/// A type as an ascription has it.
-pub(crate) fn written(ty: &Ty) -> String {
-    match ty {
-        Ty::Progress | Ty::Faults => "_".into(),
-        _ => ty.to_string().replace('?', "_"),
-    }
 }
 
 /// The type that represents a written one in this mode.

@@ -10,10 +10,10 @@
 //!
 //! The fingerprints of composed algorithms depend on these texts.
 
-use super::import::{Embedding, Importer, Mode, state_parameter, written};
+use super::import::{Embedding, Importer, Mode, state_parameter};
 use super::substitution::template;
 use super::{Component, error_at, expand_marks, function, packing};
-use crate::sorts::{SortError, Ty};
+use crate::sorts::{SortError, Ty, written};
 use crate::typed::{Effects, Typed};
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Round, Sort};
 

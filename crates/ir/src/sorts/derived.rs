@@ -4,8 +4,7 @@
 //! something in a part of it. For example, only a caller may say that `free - 1` subtracts in `u8`.
 //! Without that caller it would be an `i32`, in which `0 - 1` is defined.
 
-use super::{Resolution, SortError, Ty, infer, resolve};
-use crate::components::import::written;
+use super::{Resolution, SortError, Ty, infer, resolve, written};
 use heardof_model::ir::ascription::Ascription;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Pos};
 use std::collections::BTreeMap;

@@ -17,6 +17,14 @@ pub(super) enum Generics {
     Unknown,
 }
 
+/// A type as an ascription has it.
+pub(crate) fn written(ty: &Ty) -> String {
+    match ty {
+        Ty::Progress | Ty::Faults => "_".into(),
+        _ => ty.to_string().replace('?', "_"),
+    }
+}
+
 /// Replaces each written type by the inferred one. Reader and macros resolve different parts of a
 /// written type, and agree afterwards. An ill-typed algorithm stays as it is.
 pub fn spell_out_types(algorithm: &mut Algorithm) {
