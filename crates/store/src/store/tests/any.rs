@@ -113,6 +113,7 @@ const SHAPES: &[&str] = &[
     "ZRANGEBYSCORE ? 0 2",
     "OBJECT REFCOUNT ?",
     "ZRANGEBYLEX ? [x +",
+    "ZLEXCOUNT ? - +",
     "ZREVRANGEBYLEX ? + (x LIMIT 0 1",
     "ZREMRANGEBYLEX ? - (y",
     "ZRANGESTORE ? ? 0 1",
