@@ -118,7 +118,8 @@ struct Requests {
     /// Make that replica read its certificates again, as SIGHUP does, and report the result
     #[arg(long, value_name = "ADDRESS")]
     reload_certificates: Option<String>,
-    /// End the cluster's --hold-formats for good: no replica can return to an earlier release
+    /// End the --hold-formats of a cluster of 0.1.7 for good: no replica can return to an older
+    /// release
     #[arg(long, value_name = "ADDRESS")]
     finalize_formats: Option<String>,
 }

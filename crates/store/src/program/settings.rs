@@ -50,8 +50,8 @@ pub(crate) struct Settings {
     /// Those of replicas always may
     #[arg(long, value_name = "NAME,..")]
     pub operators: Option<String>,
-    /// Write only what this earlier release (0.1.3 to 0.1.6) can read, so that all replicas can
-    /// return to it. The cluster keeps the hold until --finalize-formats
+    /// This release holds no older formats. With a RELEASE before 0.1.7 it refuses a directory
+    /// whose formats are not final, which keeps the way back; else it finalises them
     #[arg(long, value_name = "RELEASE")]
     pub hold_formats: Option<String>,
 }
