@@ -30,8 +30,8 @@ mod tests;
 
 pub use error::SolverError;
 pub use fetch::tool;
-pub use locate::cache_directory;
 pub use locate::locate;
+pub use locate::{CACHE_VARIABLE, cache_directory};
 pub use process::kill_all_before_exit;
 
 use crate::clock::Stopwatch;

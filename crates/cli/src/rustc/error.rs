@@ -1,5 +1,6 @@
 //! Why rustc has not confirmed a reading. For example, there is no rustc, or it rejects the file.
 
+use heardof_prove::solver::CACHE_VARIABLE;
 use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
@@ -50,7 +51,7 @@ impl fmt::Display for Error {
                 "there is no Rust toolchain (`{program}`: {why}); install Rust {} or newer",
                 env!("CARGO_PKG_RUST_VERSION")
             ),
-            Error::NoCache => f.write_str("there is no cache directory; set XDG_CACHE_HOME to an absolute path"),
+            Error::NoCache => write!(f, "there is no cache directory; set {CACHE_VARIABLE} to an absolute path"),
             Error::Io(path, error) => write!(f, "{}: {error}", path.display()),
             Error::Library(why) => write!(f, "the model library cannot be built:\n{why}"),
             Error::LibraryTimedOut => f.write_str(

@@ -9,6 +9,9 @@ use std::env;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
+/// The environment variable that moves the [cache](cache_directory).
+pub const CACHE_VARIABLE: &str = "XDG_CACHE_HOME";
+
 /// The solver that `choice` means, which runs here and is recent enough. A z3 that is missing is
 /// fetched, and standard error says so.
 ///
@@ -90,8 +93,8 @@ fn cache() -> Option<PathBuf> {
 }
 
 fn fetched() -> Result<String, String> {
-    let folder =
-        cache().ok_or("neither XDG_CACHE_HOME nor HOME is an absolute path to fetch it to")?;
+    let folder = cache()
+        .ok_or(format!("neither {CACHE_VARIABLE} nor HOME is an absolute path to fetch it to"))?;
     eprintln!(
         "there is no z3 here (4.8.12 or newer): pip fetches {PACKAGE} into {}, once",
         folder.display()
