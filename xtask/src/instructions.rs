@@ -95,10 +95,10 @@ pub(crate) fn run(root: &Path) -> Fallible<Vec<Measured>> {
 
 /// The difference of two runs, so that neither the start nor the filling of memory counts.
 fn measure_engine(engine: &Path, profile: &Path) -> Fallible<Measured> {
-    let count = |instances: u64| {
+    let count = |instances: u64| -> Fallible<u64> {
         let arguments = ["last_voting", "3", IN_FLIGHT, &instances.to_string()];
         output(callgrind::command(profile).arg(engine).args(arguments))?;
-        Counts::read(profile).map(|counts| counts.instructions)
+        Ok(Counts::read(profile)?.instructions)
     };
 
     let [short, long] = RUNS;

@@ -113,6 +113,7 @@ mod run;
 mod server;
 #[cfg(any(test, feature = "testing"))]
 #[cfg_attr(not(test), allow(dead_code, reason = "`testing` injects only some of the faults"))]
+#[cfg_attr(not(feature = "canaries"), allow(unreachable_pub, reason = "the canaries use it"))]
 mod simulation;
 mod snapshot;
 #[cfg(feature = "sqlite")]

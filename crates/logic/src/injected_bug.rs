@@ -4,9 +4,9 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Whether `choice-drawn-out` is injected.
-pub(crate) static CHOICE_DRAWN_OUT: AtomicBool = AtomicBool::new(false);
+pub static CHOICE_DRAWN_OUT: AtomicBool = AtomicBool::new(false);
 /// Whether `phase-is-count` is injected.
-pub(crate) static PHASE_IS_COUNT: AtomicBool = AtomicBool::new(false);
+pub static PHASE_IS_COUNT: AtomicBool = AtomicBool::new(false);
 
 #[inline(always)]
 pub(crate) fn injected(bug: &AtomicBool) -> bool {

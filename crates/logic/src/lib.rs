@@ -19,6 +19,7 @@ pub mod eliminate;
 pub mod finite;
 pub mod ground;
 #[cfg(not(feature = "canaries"))]
+#[allow(unreachable_pub, reason = "the canaries use it")]
 mod injected_bug;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;

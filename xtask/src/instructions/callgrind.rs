@@ -1,7 +1,6 @@
 //! Runs programs under callgrind, and reads the totals of its profiles. `benches/peers` includes
 //! this file.
 
-use crate::Fallible;
 use std::path::Path;
 use std::process::Command;
 
@@ -36,11 +35,10 @@ pub(crate) fn command(profile: &Path) -> Command {
 }
 
 impl Counts {
-    pub(crate) fn read(profile: &Path) -> Fallible<Counts> {
+    pub(crate) fn read(profile: &Path) -> Result<Counts, String> {
         let name = profile.display();
         let text = std::fs::read_to_string(profile).map_err(|error| format!("{name}: {error}"))?;
-        Ok(Counts::parse(&text)
-            .ok_or_else(|| format!("{name}: expected a whole profile of callgrind"))?)
+        Counts::parse(&text).ok_or_else(|| format!("{name}: expected a whole profile of callgrind"))
     }
 
     fn parse(profile: &str) -> Option<Counts> {

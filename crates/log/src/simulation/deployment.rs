@@ -64,7 +64,7 @@ struct Deployment {
 }
 
 /// Runs the deployment of this seed, and panics if a client sees something wrong.
-pub(crate) fn run_deployment(seed: u64, is_traced: bool) -> Coverage {
+pub fn run_deployment(seed: u64, is_traced: bool) -> Coverage {
     use Change::*;
 
     let mut random = Random::new(seed);

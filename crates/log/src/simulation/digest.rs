@@ -16,7 +16,7 @@ thread_local! {
 }
 
 /// Executes a run in this thread, and returns its digest.
-pub(crate) fn digest_of<T>(run: impl FnOnce() -> T) -> u64 {
+pub fn digest_of<T>(run: impl FnOnce() -> T) -> u64 {
     DIGEST.set(Some(0));
     PLACE.take();
     run();

@@ -13,7 +13,7 @@ use std::sync::LazyLock;
 
 /// The names for [`run_ordered`]. With `mixed`, the operator changes among the first three. With
 /// `failing`, both algorithms stall, halt or panic at random points.
-pub(crate) const ORDERINGS: [&str; 5] = ["slots", "raft", "stable_log", "mixed", "failing"];
+pub const ORDERINGS: [&str; 5] = ["slots", "raft", "stable_log", "mixed", "failing"];
 
 static RAFT: LazyLock<Ordering> = LazyLock::new(Ordering::of::<Raft<Batches>>);
 static STABLE_LOG: LazyLock<Ordering> = LazyLock::new(Ordering::of::<StableLog<Batches>>);
@@ -30,7 +30,7 @@ pub(super) fn orderings_named(ordering: &str) -> Vec<Ordering> {
 }
 
 /// Like [`run`](super::storm::run), with small segments of one of the [`ORDERINGS`].
-pub(crate) fn run_ordered(ordering: &str, kind: Kind, seed: u64, is_traced: bool) -> Coverage {
+pub fn run_ordered(ordering: &str, kind: Kind, seed: u64, is_traced: bool) -> Coverage {
     let orderings = orderings_named(ordering);
     let algorithms =
         if ordering == "failing" { Algorithms::Unreliable } else { Algorithms::Correct };

@@ -32,7 +32,7 @@ pub fn core(
     })
 }
 
-/// Whether the formulas before the last one have a model in the universe that [`core`] searches;
+/// Whether the formulas before the last one have a model in the universe that [`core()`] searches;
 /// none if the search is inconclusive. Without such a model a core says nothing about the last
 /// formula: the universe may be too small for an axiom.
 ///
