@@ -4,6 +4,7 @@ mod describe;
 mod enforced;
 mod explain;
 mod fingerprints;
+mod identities;
 mod listing;
 mod mutants;
 mod published;
