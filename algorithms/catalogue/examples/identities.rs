@@ -71,7 +71,7 @@ impl Module {
         let surroundings = heardof_reader::surroundings(&files, &load).ok()?;
         let mut records = vec![];
         for algorithm in &mut snapshot.algorithms {
-            algorithm.add_surroundings(surroundings.clone());
+            algorithm.surroundings.0.extend(surroundings.clone());
             records.push_mut(Records::default()).insert(Record::new(algorithm, "prove".into()));
         }
 

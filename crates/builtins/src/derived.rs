@@ -7,8 +7,7 @@
 use crate::Bound::{Collects, Iterable, Number, Ordered, Same, Storable};
 use crate::Parameter::{Arg, Array, Closure};
 use crate::Type::*;
-use crate::signature::result;
-use crate::{DURATION, Effects, ORDERING, Signature, Type, U64, U128};
+use crate::{Effects, Signature, Type};
 
 /// The module of `Duration`. The rows of its functions have this prefix, so that a user's type of
 /// that name keeps its own functions.
@@ -43,9 +42,9 @@ pub const ITERATOR_METHODS_OF_SET: &[&str] = &[
 ];
 
 /// `Result<A, B>`, and the same with `C` for the value or the error.
-const RESULT: Type = result(&Pair(&A, &B));
-const NEW_VALUE: Type = result(&Pair(&C, &B));
-const NEW_ERROR: Type = result(&Pair(&A, &C));
+const RESULT: Type = Result(&A, &B);
+const NEW_VALUE: Type = Result(&C, &B);
+const NEW_ERROR: Type = Result(&A, &C);
 
 table! {
     /// An operation that expands to primitives.
@@ -103,8 +102,8 @@ table! {
         Element "$element" (Arg(Usize)) -> A, [], [];
         SliceFrom "$slice-from" (Arg(Usize)) -> Seq(&A), [], [];
         GetSlice "$get-slice" (Arg(Usize), Arg(Usize)) -> Opt(&Seq(&A)), [], [];
-        SortBy "sort_by" (Closure(&[Ref(&A), Ref(&A)], ORDERING)) -> Unit, [], [ASSIGNS];
-        SortUnstableBy "sort_unstable_by" (Closure(&[Ref(&A), Ref(&A)], ORDERING)) -> Unit,
+        SortBy "sort_by" (Closure(&[Ref(&A), Ref(&A)], Ordering)) -> Unit, [], [ASSIGNS];
+        SortUnstableBy "sort_unstable_by" (Closure(&[Ref(&A), Ref(&A)], Ordering)) -> Unit,
             [], [ASSIGNS];
         GetSliceInclusive "$get-slice-inclusive" (Arg(Usize), Arg(Usize)) -> Opt(&Seq(&A)), [], [];
         GetSliceFrom "$get-slice-from" (Arg(Usize)) -> Opt(&Seq(&A)), [], [];
@@ -127,8 +126,8 @@ table! {
         NextBack "next_back" () -> Opt(&A), [], [];
         Reduce "reduce" (Closure(&[A, A], A)) -> Opt(&A), [], [];
         Collect "collect" () -> B, [Collects(B, A)], [];
-        MaxBy "max_by" (Closure(&[Ref(&A), Ref(&A)], ORDERING)) -> Opt(&A), [], [];
-        MinBy "min_by" (Closure(&[Ref(&A), Ref(&A)], ORDERING)) -> Opt(&A), [], [];
+        MaxBy "max_by" (Closure(&[Ref(&A), Ref(&A)], Ordering)) -> Opt(&A), [], [];
+        MinBy "min_by" (Closure(&[Ref(&A), Ref(&A)], Ordering)) -> Opt(&A), [], [];
         Copied "$copied" () -> Iter(&A), [], [];
         Contains "contains" (Arg(Ref(&A))) -> Bool, [], [];
         IsEmpty "is_empty" () -> Bool, [], [];
@@ -151,7 +150,7 @@ table! {
         Replace "replace" (Arg(A)) -> Opt(&A), [], [ASSIGNS];
         OkOr "ok_or" (Arg(B)) -> RESULT, [Storable(B)], [];
         OkOrElse "ok_or_else" (Closure(&[], B)) -> RESULT, [Storable(B)], [];
-        Transpose "transpose" () -> result(&Pair(&Opt(&C), &B)), [Same(A, NEW_VALUE)], [];
+        Transpose "transpose" () -> Result(&Opt(&C), &B), [Same(A, NEW_VALUE)], [];
     }
 
     /// A method or an operator of `bool`.
@@ -174,7 +173,7 @@ table! {
     /// A method of `Ord`.
     Value(StdValue) on Some(A) => {
         Clamp "clamp" (Arg(A), Arg(A)) -> A, [Ordered(A)], [];
-        Cmp "cmp" (Arg(Ref(&A))) -> ORDERING, [Ordered(A)], [];
+        Cmp "cmp" (Arg(Ref(&A))) -> Ordering, [Ordered(A)], [];
         CloneFrom "clone_from" (Arg(Ref(&A))) -> Unit, [], [ASSIGNS];
     }
 
@@ -216,19 +215,19 @@ table! {
 
     /// A function or a constant of `Duration`.
     NewDuration(StdNewDuration) on None => {
-        Zero "time::Duration::ZERO" () -> DURATION, [], [];
-        Max "time::Duration::MAX" () -> DURATION, [], [];
-        New "time::Duration::new" (Arg(U64), Arg(U32)) -> DURATION, [], [];
-        FromHours "time::Duration::from_hours" (Arg(U64)) -> DURATION, [], [];
-        FromMins "time::Duration::from_mins" (Arg(U64)) -> DURATION, [], [];
-        FromSecs "time::Duration::from_secs" (Arg(U64)) -> DURATION, [], [];
-        FromMillis "time::Duration::from_millis" (Arg(U64)) -> DURATION, [], [];
-        FromMicros "time::Duration::from_micros" (Arg(U64)) -> DURATION, [], [];
-        FromNanos "time::Duration::from_nanos" (Arg(U64)) -> DURATION, [], [];
+        Zero "time::Duration::ZERO" () -> Duration, [], [];
+        Max "time::Duration::MAX" () -> Duration, [], [];
+        New "time::Duration::new" (Arg(U64), Arg(U32)) -> Duration, [], [];
+        FromHours "time::Duration::from_hours" (Arg(U64)) -> Duration, [], [];
+        FromMins "time::Duration::from_mins" (Arg(U64)) -> Duration, [], [];
+        FromSecs "time::Duration::from_secs" (Arg(U64)) -> Duration, [], [];
+        FromMillis "time::Duration::from_millis" (Arg(U64)) -> Duration, [], [];
+        FromMicros "time::Duration::from_micros" (Arg(U64)) -> Duration, [], [];
+        FromNanos "time::Duration::from_nanos" (Arg(U64)) -> Duration, [], [];
     }
 
     /// A method of `Duration`.
-    Duration(StdDuration) on Some(DURATION) => {
+    Duration(StdDuration) on Some(Duration) => {
         IsZero "is_zero" () -> Bool, [], [];
         AsSecs "as_secs" () -> U64, [], [];
         AsMillis "as_millis" () -> U128, [], [];
@@ -237,14 +236,14 @@ table! {
         SubsecMillis "subsec_millis" () -> U32, [], [];
         SubsecMicros "subsec_micros" () -> U32, [], [];
         SubsecNanos "subsec_nanos" () -> U32, [], [];
-        AbsDiff "abs_diff" (Arg(DURATION)) -> DURATION, [], [];
-        CheckedAdd "checked_add" (Arg(DURATION)) -> Opt(&DURATION), [], [];
-        CheckedSub "checked_sub" (Arg(DURATION)) -> Opt(&DURATION), [], [];
-        CheckedMul "checked_mul" (Arg(U32)) -> Opt(&DURATION), [], [];
-        CheckedDiv "checked_div" (Arg(U32)) -> Opt(&DURATION), [], [];
-        SaturatingAdd "saturating_add" (Arg(DURATION)) -> DURATION, [], [];
-        SaturatingSub "saturating_sub" (Arg(DURATION)) -> DURATION, [], [];
-        SaturatingMul "saturating_mul" (Arg(U32)) -> DURATION, [], [];
+        AbsDiff "abs_diff" (Arg(Duration)) -> Duration, [], [];
+        CheckedAdd "checked_add" (Arg(Duration)) -> Opt(&Duration), [], [];
+        CheckedSub "checked_sub" (Arg(Duration)) -> Opt(&Duration), [], [];
+        CheckedMul "checked_mul" (Arg(U32)) -> Opt(&Duration), [], [];
+        CheckedDiv "checked_div" (Arg(U32)) -> Opt(&Duration), [], [];
+        SaturatingAdd "saturating_add" (Arg(Duration)) -> Duration, [], [];
+        SaturatingSub "saturating_sub" (Arg(Duration)) -> Duration, [], [];
+        SaturatingMul "saturating_mul" (Arg(U32)) -> Duration, [], [];
     }
 
     /// An operation on a `u128`.
@@ -253,10 +252,10 @@ table! {
     }
 
     /// A method of `std::cmp::Ordering`.
-    Ordering(StdOrdering) on Some(ORDERING) => {
-        Reverse "reverse" () -> ORDERING, [], [];
-        Then "then" (Arg(ORDERING)) -> ORDERING, [], [];
-        ThenWith "then_with" (Closure(&[], ORDERING)) -> ORDERING, [], [];
+    Ordering(StdOrdering) on Some(Ordering) => {
+        Reverse "reverse" () -> Ordering, [], [];
+        Then "then" (Arg(Ordering)) -> Ordering, [], [];
+        ThenWith "then_with" (Closure(&[], Ordering)) -> Ordering, [], [];
         IsEq "is_eq" () -> Bool, [], [];
         IsNe "is_ne" () -> Bool, [], [];
         IsLt "is_lt" () -> Bool, [], [];

@@ -27,7 +27,7 @@ mod table;
 
 pub use derived::*;
 pub use effects::Effects;
-pub use signature::{Bound, DURATION, ORDERING, Parameter, Signature, Type, U64, U128, as_result};
+pub use signature::{Bound, Parameter, Signature, Type};
 pub use table::*;
 
 impl Builtin {

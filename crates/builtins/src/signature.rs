@@ -54,6 +54,14 @@ pub enum Type {
     Usize,
     /// `u32`
     U32,
+    /// `u64`
+    U64,
+    /// `u128`. Only `as_millis` and its like have this type.
+    U128,
+    /// `std::time::Duration`
+    Duration,
+    /// `std::cmp::Ordering`
+    Ordering,
     /// `Pid`
     Pid,
     /// `Phase`
@@ -74,6 +82,8 @@ pub enum Type {
     Ref(&'static Type),
     /// `Option<T>`
     Opt(&'static Type),
+    /// `Result<T, E>`
+    Result(&'static Type, &'static Type),
     /// `Set<T>`
     Set(&'static Type),
     /// `Map<K, V>`
@@ -115,25 +125,4 @@ pub enum Bound {
     Collects(Type, Type),
     /// The two types are equal.
     Same(Type, Type),
-}
-
-/// `std::cmp::Ordering` in a signature. It and the next types are spelled as the unsigned type of
-/// a type that has none.
-pub const ORDERING: Type = Type::Unsigned(&Type::Unit);
-
-/// `std::time::Duration` in a signature.
-pub const DURATION: Type = Type::Unsigned(&Type::Bool);
-/// `u64` in a signature.
-pub const U64: Type = Type::Unsigned(&Type::Usize);
-/// `u128` in a signature. Only `as_millis` and its like have this type.
-pub const U128: Type = Type::Unsigned(&Type::Pid);
-
-/// `Result<T, E>` in a signature, where `pair` is `(T, E)`.
-pub(crate) const fn result(pair: &'static Type) -> Type {
-    Type::Unsigned(pair)
-}
-
-/// The `T` and the `E` of a `Result` in a signature.
-pub const fn as_result(ty: &Type) -> Option<[&'static Type; 2]> {
-    if let Type::Unsigned(Type::Pair(value, error)) = ty { Some([value, error]) } else { None }
 }

@@ -158,7 +158,7 @@ pub fn assess_induction(
     let violated =
         |name: &str| report.violations.iter().any(|violation| violation.property == name);
     let mut requirements = coverage.requirements(a, violated, |kind| {
-        (is_liveness(kind) || *kind == SpecKind::Helper).then_some(Reason::Induction)
+        (is_liveness(kind) || *kind == SpecKind::Sometimes).then_some(Reason::Induction)
     });
     // An arbitrary state has no history. An order would imply `linearizable` only with the rules
     // about calls, and no step here is judged by them.

@@ -75,7 +75,7 @@ impl<R> Assessment<R> {
 pub struct Requirement {
     /// The name of the function.
     pub name: String,
-    /// Its mark; [`SpecKind::Helper`] stands for `#[sometimes]`.
+    /// Its mark.
     pub kind: SpecKind,
     /// Its result.
     pub status: Status,
@@ -313,14 +313,12 @@ impl Coverage {
         for (k, spec) in a.specs.iter().enumerate() {
             let status = match spec.kind {
                 // A witness overrides this result.
-                SpecKind::Helper if spec.is_sometimes() => {
-                    match (skipped(&spec.kind), self.doubts.get(&k)) {
-                        (Some(reason), _) => Status::NotCovered(reason),
-                        (None, Some(reason)) => Status::Unknown(*reason),
-                        (None, None) => Status::NotReached,
-                    }
-                }
-                SpecKind::Helper => continue,
+                SpecKind::Sometimes => match (skipped(&spec.kind), self.doubts.get(&k)) {
+                    (Some(reason), _) => Status::NotCovered(reason),
+                    (None, Some(reason)) => Status::Unknown(*reason),
+                    (None, None) => Status::NotReached,
+                },
+                SpecKind::RestartLimit | SpecKind::Helper => continue,
                 _ if violated(&spec.name) => Status::Violated,
                 SpecKind::Initial
                 | SpecKind::Resilience

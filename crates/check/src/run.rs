@@ -345,7 +345,7 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
         SpecKind::Invariant(_)
         | SpecKind::Lemma { .. }
         | SpecKind::Progress { .. }
-        | SpecKind::Helper
+        | SpecKind::Sometimes
             if options.goals_only =>
         {
             Some(Reason::GoalsOnly)

@@ -41,15 +41,11 @@ pub(crate) fn broken_by(typed: &Typed, roots: &[&Function], panics: Panics) -> O
     }
     let mut search = Search { typed, panics, ranging: ranging(typed), visited: BTreeSet::new() };
     let mut stops_early = |function: &&Function| {
-        let spec = typed
-            .specs
-            .iter()
-            .zip(&typed.source.specs)
-            .find(|(spec, _)| std::ptr::eq(&spec.function, *function));
-        let claimed = match spec.map(|(spec, text)| (&spec.kind, text.is_callable())) {
+        let spec = typed.specs.iter().find(|spec| std::ptr::eq(&spec.function, *function));
+        let claimed = match spec.map(|spec| &spec.kind) {
             // A helper is looked at where it is called.
-            Some((_, true)) => return None,
-            Some((SpecKind::Property | SpecKind::Invariant(_) | SpecKind::Lemma { .. }, _)) => {
+            Some(SpecKind::Helper) => return None,
+            Some(SpecKind::Property | SpecKind::Invariant(_) | SpecKind::Lemma { .. }) => {
                 Some(true)
             }
             _ => None,

@@ -461,6 +461,8 @@ fn leader_at_boundary(typed: &Typed) -> bool {
         | SpecKind::Lemma { .. }
         | SpecKind::Initial
         | SpecKind::Termination
+        | SpecKind::Sometimes
+        | SpecKind::RestartLimit
         | SpecKind::Helper => true,
         SpecKind::Invariant(Boundary::Phase | Boundary::Always) => true,
         SpecKind::Invariant(Boundary::Before(rounds)) => first(rounds),

@@ -55,15 +55,10 @@ struct Claim {
 }
 
 fn claims(typed: &Typed) -> Vec<Claim> {
-    let kind = |kind: &SpecKind| match kind {
-        SpecKind::Property => "property",
-        SpecKind::Termination => "termination",
-        _ => "invariant",
-    };
     typed
         .transfers()
         .into_iter()
-        .map(|(spec, transfer)| Claim { name: spec.name.clone(), kind: kind(&spec.kind), transfer })
+        .map(|(spec, transfer)| Claim { name: spec.name.clone(), kind: spec.kind.mark(), transfer })
         .collect()
 }
 

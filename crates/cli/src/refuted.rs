@@ -248,7 +248,7 @@ fn runs(
         // The adversary's choices make each further process much more expensive.
         let is_known_wrong = has_collections
             && runs.find(|kind, _| kind == ViolationKind::Property).is_some()
-            || machine.algorithm().adversary().is_some() && runs.real().next().is_some();
+            || machine.algorithm().adversary.is_some() && runs.real().next().is_some();
         if is_known_wrong || generated > if n < largest { ENOUGH.0 } else { ENOUGH.1 } {
             break;
         }
@@ -483,7 +483,7 @@ fn strengthening(
 ) -> String {
     let mut stronger = stronger(explanation);
     let algorithm = entry.machine.algorithm();
-    if is_composed(algorithm) && algorithm.adversary().is_some() {
+    if is_composed(algorithm) && algorithm.adversary.is_some() {
         stronger.insert_str(0, "With late messages or restarts, no component has a contract. ");
     } else if is_composed(algorithm) {
         stronger.insert_str(0, "Of a component, the proof knows only the properties. ");

@@ -118,7 +118,7 @@ impl Element {
 
         let is_obstacle = |k: &usize| match self {
             Element::Restart | Element::RestartOf(_)
-                if typed.source.specs[*k].is_restart_limit() =>
+                if typed.specs[*k].kind == SpecKind::RestartLimit =>
             {
                 true
             }

@@ -17,13 +17,9 @@ impl Outline {
         let Algorithm { fields, parameters, request, input, specs, transferable, .. } = algorithm;
         let names = algorithm.rounds.iter().map(|round| round.name.as_str()).collect();
         let messages = algorithm.rounds.iter().map(|round| round.message.clone()).collect();
-        let specs = specs.iter().map(|spec| {
-            // A limit is registered under the reserved name of its function.
-            let name = if spec.is_restart_limit() { &spec.function.name } else { &spec.name };
-            marked(name, &spec.kind, spec.speaks)
-        });
+        let specs = specs.iter().map(|spec| marked(&spec.name, &spec.kind, spec.speaks));
 
-        let is_late = algorithm.adversary().is_some_and(|text| text.lines().any(|l| l == "late"));
+        let is_late = algorithm.adversary.as_ref().is_some_and(|adversary| adversary.is_late);
         let given = [parameters, request, input];
         Outline::new(fields, given, (names, messages), specs.collect(), [*transferable, is_late])
     }

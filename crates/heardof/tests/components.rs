@@ -7,7 +7,7 @@ mod nested;
 
 use crate::drafts::{read, violated};
 use heardof_core::describe;
-use heardof_core::ir::components::Component;
+use heardof_core::ir::components::standalone;
 
 const LAYERED: &str = include_str!("../../../testdata/components/layered.rs");
 const NESTED: &str = include_str!("../../../testdata/components/nested.rs");
@@ -21,7 +21,7 @@ fn compiled_components_take_the_steps_of_the_generated_code() {
 #[test]
 fn a_stored_component_is_its_algorithm() {
     let outer = describe::<nested::Nested>().expect("it is in the subset");
-    let inner = Component::all(&outer)[0].standalone(&outer).expect("it is well typed");
+    let inner = standalone(&outer.components[0], &outer).expect("it is well typed");
     assert_eq!(Ok(inner), describe::<nested::Clocks>());
 }
 

@@ -94,12 +94,9 @@ fn what_is_read_is_what_is_compiled() {
 fn a_description_has_everything_that_is_written() {
     let a = described::<Surface<u64>>();
     assert_eq!(a.doc, "Shows the whole surface.\n\nIn two paragraphs.");
-    assert_eq!(
-        Vec::from_iter(a.type_parameters().cloned()),
-        [("V".to_string(), "Value + Ord".to_string(), Sort::Word("u64"))]
-    );
+    assert_eq!(a.generics, [("V".to_string(), "Value + Ord".to_string(), Sort::Word("u64"))]);
     // The others are the hiding functions elsewhere in this test program.
-    let own = a.surroundings().filter(|declaration| !declaration.starts_with("3| "));
+    let own = a.surroundings.0.iter().filter(|declaration| !declaration.starts_with("3| "));
     assert_eq!(Vec::from_iter(own), ["use quorum::*"]);
     let fields: Vec<_> = a.fields.iter().map(|f| (f.name, f.output, f.ghost)).collect();
     let want = [

@@ -2,7 +2,7 @@
 //!
 //! Inference writes only Rust, so what it proves is what it prints.
 
-use heardof_core::ir::ascription::Ascription;
+use heardof_core::ir::ascription::{Ascription, Subject};
 use heardof_core::ir::{Boundary, Function, Pos, Speaks, SpecKind, SpecText, text};
 use heardof_syntax::Errors;
 use heardof_syntax::lower::{self, Item, Rules, Sibling};
@@ -40,14 +40,8 @@ fn spec(item: &ItemFn) -> Result<SpecText, String> {
     let mut function = functions.pop().ok_or("expected a body")?;
     // Other ascriptions mark borrows and the types of the systems. The positions are in no file.
     function.body.iter_mut().for_each(|body| {
-        body.walk_mut(&mut |e| {
-            while let Some((ascription, inner)) = Ascription::of(&e.node)
-                && !is_integer(ascription)
-            {
-                *e = inner.clone();
-            }
-            e.at = Pos::default();
-        });
+        body.remove_ascriptions(&|ascription| !is_integer(ascription));
+        body.walk_mut(&mut |e| e.at = Pos::default());
     });
     let kind = item.attrs.first().map_or(Some(SpecKind::Property), mark);
     let kind = kind.ok_or_else(|| {
@@ -64,9 +58,9 @@ pub(crate) fn spec_text(kind: SpecKind, function: Function) -> SpecText {
 }
 
 /// Whether it gives a literal or a conversion its type.
-fn is_integer(Ascription { variable, written }: Ascription<'_>) -> bool {
-    let width = written.strip_prefix(['u', 'i']);
-    variable.is_none() && matches!(width, Some("8" | "16" | "32" | "64" | "size"))
+fn is_integer(ascription: &Ascription) -> bool {
+    let Ascription::Type(Subject::Value, written) = ascription else { return false };
+    matches!(written.strip_prefix(['u', 'i']), Some("8" | "16" | "32" | "64" | "size"))
 }
 
 /// Takes each `Self::f` for a helper of the block. The types show later whether there is one.

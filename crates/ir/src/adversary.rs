@@ -28,15 +28,13 @@ mod supported;
 pub(crate) use declared::{declare, uncalled};
 pub use extension::{Choices, Extension, given_request, is_calm, is_hidden, visible};
 pub use fields::counting_limits;
-pub use heardof_model::ir::local::RESTART;
+pub use heardof_model::ir::reserved::RESTART;
 pub(crate) use steps::{AFTER, BETWEEN, with_written_properties};
 pub use steps::{before_restart, is_earlier_value, overwritten};
 
 use crate::sorts::{SortError, Ty, spec_parameters};
 use crate::typed::{Function, Spec, Typed};
-use declared::Declared;
-use heardof_model::ir::local::ADVERSARY;
-use heardof_model::ir::{Algorithm, SpecKind, SpecText};
+use heardof_model::ir::{Adversary, Algorithm, SpecKind, SpecText};
 
 /// Whether [`extended`] changes `algorithm`. No verdict may come from such an algorithm.
 pub fn needs_extension(algorithm: &Algorithm) -> bool {
@@ -45,7 +43,7 @@ pub fn needs_extension(algorithm: &Algorithm) -> bool {
 
 /// Whether `algorithm` declares late messages or restarts, and is not a result of [`extended`].
 pub fn lacks_choices(algorithm: &Algorithm) -> bool {
-    algorithm.adversary().is_some() && Extension::of(algorithm).is_none()
+    algorithm.adversary.is_some() && Extension::of(algorithm).is_none()
 }
 
 /// The algorithm with the adversary's choices, and without answers of halted processes; `None` if it
@@ -61,7 +59,7 @@ pub fn extended(algorithm: &Algorithm) -> Result<Option<Algorithm>, SortError> {
         return Ok(None);
     }
 
-    let declared = Declared::of(algorithm);
+    let declared = Adversary::of(algorithm);
     let typed = Typed::new(algorithm)?;
     let watchers = steps::Watchers::of(&typed, &declared);
     supported::check(&typed, &declared, &watchers)?;
@@ -74,7 +72,7 @@ pub fn extended(algorithm: &Algorithm) -> Result<Option<Algorithm>, SortError> {
 /// without them. Then it keeps only its properties, unless it has none.
 pub fn with_late_messages(algorithm: &Algorithm, count: u8) -> Algorithm {
     let mut result = algorithm.clone();
-    let mut declared = Declared::of(algorithm);
+    let mut declared = Adversary::of(algorithm);
 
     if !declared.is_late {
         let has_property = algorithm.specs.iter().any(|spec| spec.kind == SpecKind::Property);
@@ -85,6 +83,8 @@ pub fn with_late_messages(algorithm: &Algorithm, count: u8) -> Algorithm {
             | SpecKind::Resilience
             | SpecKind::Safety
             | SpecKind::Property
+            | SpecKind::Sometimes
+            | SpecKind::RestartLimit
             | SpecKind::Helper => true,
         };
         result.specs.retain(is_kept);
@@ -99,13 +99,13 @@ pub fn with_late_messages(algorithm: &Algorithm, count: u8) -> Algorithm {
 
     declared.is_late = true;
     declared.max_late = Some(count);
-    declared.store(&mut result);
+    result.adversary = Some(declared);
     result
 }
 
 /// Whether `algorithm` declares late messages.
 pub fn has_late_messages(algorithm: &Algorithm) -> bool {
-    Declared::of(algorithm).is_late
+    Adversary::of(algorithm).is_late
 }
 
 /// The function `restart`, if it is written. It returns `()` and the new state.
@@ -116,13 +116,13 @@ pub fn restart(typed: &Typed) -> Option<&Function> {
 /// Makes the tools take `algorithm` as a node runs it. That serves to compare its functions with
 /// compiled code, and never gives a verdict.
 pub fn forget_declaration(algorithm: &mut Algorithm) {
-    algorithm.generics.retain(|(name, ..)| name != ADVERSARY);
+    algorithm.adversary = None;
 }
 
 /// The names of the marked functions that read a `#[sent]` field. A node leaves it empty, so they
 /// need not hold of its runs.
 pub fn about_histories(typed: &Typed) -> Vec<String> {
-    let declared = Declared::of(&typed.source);
+    let declared = Adversary::of(&typed.source);
     if declared.histories.is_empty() {
         return vec![];
     }

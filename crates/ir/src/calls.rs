@@ -24,7 +24,6 @@ use crate::components::function;
 use crate::components::substitution::template;
 use crate::sorts::{self, SortError, Ty};
 use crate::typed::{Effects, Typed};
-use heardof_model::ir::local::COMPONENT;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Pos};
 use sites::Site;
 
@@ -62,7 +61,7 @@ pub fn with_assertions(mut algorithm: Algorithm) -> Result<Algorithm, SortError>
     }
 
     if !sites::keeps_components(&algorithm)? {
-        algorithm.generics.retain(|(name, ..)| name != COMPONENT);
+        algorithm.components.clear();
     }
     let written = renewal::asserted(&algorithm)?;
     let mut result = adversary::extended(&written)?.unwrap_or(written);
@@ -74,7 +73,7 @@ pub fn with_assertions(mut algorithm: Algorithm) -> Result<Algorithm, SortError>
     result.functions.retain(|helper| helper.name != REPEATS);
     result.functions.extend([repeats, requested(&result)]);
 
-    sorts::infer_derived(&mut result, &algorithm)?;
+    sorts::infer_derived(&mut result, &[&algorithm])?;
     Ok(result)
 }
 

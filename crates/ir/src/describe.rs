@@ -14,13 +14,13 @@ pub use names::check_requirement_names;
 
 use crate::adversary;
 use crate::calls::provided::{self, Provided};
-use crate::components::Component;
 use crate::components::rounds::Declaration;
 use crate::sorts::{MissingMember, SortError, bodies, dropped, missing};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::text::TextError;
 use heardof_model::ir::{self, Algorithm, Function, Pos, SpecText};
+use heardof_model::ir::{Component, Surroundings};
 use heardof_model::process::Rounds;
 use heardof_model::spec::{Spec, Specified};
 use heardof_model::value::Value;
@@ -205,8 +205,13 @@ pub fn outline<P: Specified>() -> Algorithm {
         faults: None,
         rounds: P::Rounds::names().into_iter().zip(P::Rounds::messages()).map(round).collect(),
         functions: vec![],
-        specs: P::specs().into_iter().map(spec).map(SpecText::marked).collect(),
+        specs: P::specs().into_iter().map(spec).collect(),
         problems: vec![],
+        own_types: vec![],
+        imported_types: vec![],
+        components: vec![],
+        adversary: None,
+        surroundings: Surroundings::default(),
     }
 }
 
@@ -355,7 +360,7 @@ fn draft(
         let function = reader.read(&source)?.pop();
         let function =
             function.ok_or(DescribeError::Missing { of: name.clone(), function: "body" })?;
-        specs.push(SpecText { name, kind, speaks, problem, doc, function }.marked());
+        specs.push(SpecText { name, kind, speaks, problem, doc, function });
     }
     let mut algorithm = Algorithm {
         name: snake_case(&type_name),
@@ -376,6 +381,11 @@ fn draft(
         functions: vec![],
         specs,
         problems: texts.problems,
+        own_types: vec![],
+        imported_types: vec![],
+        components: vec![],
+        adversary: None,
+        surroundings: Surroundings::default(),
     };
 
     let restart = adversary::declare(&mut algorithm, is_late, restart, declarations);
@@ -387,7 +397,8 @@ fn draft(
         let helpers = declaration.place(&mut algorithm, &mut components);
         reader.add(helpers.map_err(DescribeError::Sort)?)?;
     }
-    local::offer(&mut algorithm, &[declarations.local_types.clone(), contained.sorts()].concat())?;
+    let types = [declarations.local_types.clone(), contained.sorts()].concat();
+    algorithm.own_types = local::missing(&algorithm, &types)?;
     let offered = members::add(&mut algorithm, reader, declarations)?;
     names::unplace_library(&mut algorithm);
     Ok(Draft { algorithm, offered, components })

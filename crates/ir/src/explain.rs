@@ -28,11 +28,11 @@ mod steps;
 mod synthesized;
 
 use crate::adversary;
-use crate::components::Component;
 use crate::sorts::SortError;
 use crate::typed::{self, Constructor, Effects, Function, Node, Resolution, Ty, Typed};
 use formula::{Level, Meaning, Notation, symbol};
 use heardof_model::datum::Sort;
+use heardof_model::ir::Component;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Round, Speaks, SpecKind, SpecText};
 use layout::{cat, text};
 use steps::Listing;
@@ -58,7 +58,7 @@ pub fn explain(algorithm: &Algorithm) -> String {
     header(&mut listing, typed);
     state(&mut listing, typed);
     initialization(&mut listing, typed);
-    let embedded = Component::all(algorithm);
+    let embedded = &algorithm.components;
     for k in 0..typed.rounds.len() {
         match embedded.iter().find(|component| component.rounds.contains(&k)) {
             None => round(&mut listing, typed, k),
@@ -130,7 +130,8 @@ fn fragment(algorithm: &Algorithm, place: Place<'_>, e: &Expr) -> Result<String,
 
 /// The types of the parameters of a specification function.
 fn parameter_types(algorithm: &Algorithm, spec: &SpecText) -> Result<Vec<Ty>, SortError> {
-    let Some(helper) = algorithm.spec(&spec.name).filter(|known| known.is_callable()) else {
+    let Some(helper) = algorithm.spec(&spec.name).filter(|known| known.kind == SpecKind::Helper)
+    else {
         return Ok(super::sorts::spec_parameters(spec.speaks, &Ty::of(&algorithm.parameters)));
     };
     let resolution = Resolution::of(algorithm)?;
@@ -193,7 +194,7 @@ fn components(round: &typed::Round) -> Vec<String> {
 /// The notation inside `f`, which has the parameters of `spec`.
 fn of_spec<'a>(typed: &'a Typed, spec: &SpecText, f: &Function) -> Notation<'a> {
     match (&spec.kind, spec.speaks) {
-        (SpecKind::Helper, _) if spec.is_callable() => of_helper(typed, f),
+        (SpecKind::Helper, _) => of_helper(typed, f),
         (_, Speaks::Size) => {
             Notation::inside(typed, f, [Meaning::Term("n".into()), Meaning::Parameters])
         }
@@ -239,7 +240,7 @@ fn header(listing: &mut Listing, typed: &Typed) {
              .."
         )),
     );
-    for (name, bounds, _) in algorithm.type_parameters() {
+    for (name, bounds, _) in algorithm.generics.iter() {
         let order = if bounds.contains("Ord") { ", totally ordered" } else { "" };
         listing.line(0, text(format!("Values: {name}{order}")));
     }
@@ -324,7 +325,8 @@ fn sort(algorithm: &Algorithm, s: &Sort) -> String {
         s => sort(algorithm, s),
     };
     let generic = algorithm
-        .type_parameters()
+        .generics
+        .iter()
         .find(|(_, _, of)| of == s && !matches!(s, Sort::Unit | Sort::Bool | Sort::Nat));
     if let Some((name, _, _)) = generic {
         return name.clone();

@@ -12,13 +12,14 @@ mod builder;
 mod graph;
 mod sources;
 
-use crate::components::{Component, is_generated, written_name};
+use crate::components::{is_generated, suppliers, written_name};
 use crate::inflow::Inflow;
 use crate::typed::flow::Taint;
 use crate::typed::forged::{self, ForgedNumbers};
 use crate::typed::{Typed, ghost};
 use builder::{Builder, Site, SiteKind};
 use graph::{Id, Quantity, Scale, Solver, power_of_two};
+use heardof_model::ir::Component;
 use heardof_model::{MAX_PROCESSES, Sort};
 use sources::{Origin, Sources};
 use std::collections::BTreeSet;
@@ -142,8 +143,8 @@ impl Growth {
         };
 
         growth.mark_fast_numbers();
-        for component in Component::all(&typed.source) {
-            growth.add_component(typed, &component, &results);
+        for component in &typed.source.components {
+            growth.add_component(typed, component, &results);
         }
         growth
     }
@@ -252,7 +253,7 @@ impl Growth {
             *limit = bits.map_or(*limit, |bits| bits.min(*limit));
         }
 
-        let functions = component.suppliers(&outer.source);
+        let functions = suppliers(component, &outer.source);
         for (index, helper) in outer.helpers.iter().enumerate() {
             self.arguments.extend(functions.contains(&helper.name).then(|| Argument {
                 function: helper.name.clone(),

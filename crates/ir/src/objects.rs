@@ -9,13 +9,14 @@
 //! The argument for soundness is in `docs/reasons/linearizability.md`.
 
 use crate::adversary::uncalled;
-use crate::components::generic::{replace, sorts_of};
-use crate::components::{Component, function};
+use crate::components::generic::replace;
+use crate::components::{function, standalone};
 use crate::describe::members::called;
 use crate::sorts::{self, Ty};
 use crate::typed::{Effects, Typed};
-use heardof_model::ir::local::{COMPONENT, LOCAL};
-use heardof_model::ir::{Algorithm, Field, Function, Round, Sort, Speaks, SpecKind, SpecText};
+use heardof_model::ir::{
+    Algorithm, Component, Field, Function, Round, Sort, Speaks, SpecKind, SpecText, Surroundings,
+};
 use std::collections::BTreeSet;
 
 /// The only field of an object, an operation or an answer of the general algorithm.
@@ -132,7 +133,7 @@ struct Instance<'a> {
 
 impl<'a> Instance<'a> {
     fn of(algorithm: &'a Algorithm) -> Option<Instance<'a>> {
-        let mut objects = algorithm.type_parameters().filter_map(|(name, bounds, _)| {
+        let mut objects = algorithm.generics.iter().filter_map(|(name, bounds, _)| {
             let (_, arguments) = bounds.split(" + ").find_map(|it| it.split_once("Sequential<"))?;
             let (operation, answer) = arguments.strip_suffix('>')?.split_once(',')?;
             Some([name.as_str(), operation.trim(), answer.trim()])
@@ -147,8 +148,7 @@ impl<'a> Instance<'a> {
 
         let is_plain = |bound: &str| PLAIN_BOUNDS.contains(&bound) || bound.contains("Sequential<");
         let [object, operation, answer] = parameters.map(|wanted| {
-            let (_, bounds, sort) =
-                algorithm.type_parameters().find(|(name, ..)| name == wanted)?;
+            let (_, bounds, sort) = algorithm.generics.iter().find(|(name, ..)| name == wanted)?;
             bounds.split(" + ").all(is_plain).then_some(sort)
         });
         let name = Ty::of(object?).users_name()?;
@@ -190,17 +190,17 @@ impl<'a> Instance<'a> {
             let (.., parameter) = generics.iter_mut().find(|it| it.0 == self.answer_parameter)?;
             replace(vec![&mut parts[k].1, &mut fields[k].sort, parameter], &pairs);
         }
-        replace(sorts_of(&mut general), &pairs[..if answers_in.is_some() { 2 } else { 3 }]);
+        replace(general.sorts_mut(), &pairs[..if answers_in.is_some() { 2 } else { 3 }]);
 
         // It is no instance of anything.
-        for (_, bounds, _) in general.generics.iter_mut().filter(|(name, ..)| name != COMPONENT) {
+        for (_, bounds, _) in &mut general.generics {
             *bounds = bounds.replace("Sequential<", "AnyObject<");
         }
         general.functions.retain(|helper| self.of_algorithm.contains(&helper.name));
         general.functions.extend(self.unknown_members(Ty::of(answer).users_name()?));
         general.functions.extend(Unknown::ALL.map(Unknown::helper));
 
-        sorts::infer_derived(&mut general, self.algorithm).ok()?;
+        sorts::infer_derived(&mut general, &[self.algorithm]).ok()?;
         Typed::new(&general).ok()?;
         (standalone_digests(&general)? == standalone_digests(self.algorithm)?).then_some(general)
     }
@@ -210,7 +210,7 @@ impl<'a> Instance<'a> {
         let name = self.name;
         let operands = format!("(field self {NUMBER}) (field operation {NUMBER})");
         let apply = format!(
-            "(fn {name}::apply (self operation) (call $mut self (block \
+            "(fn {name}::apply (self operation) (changing self (block \
              (let answer (struct {answer} (({NUMBER} {})))) \
              (set (field self {NUMBER}) {}) answer)))",
             Unknown::Answer.call(&operands),
@@ -245,7 +245,6 @@ impl<'a> Instance<'a> {
         };
 
         let locals = self.algorithm.local_types().chain([self.answer]);
-        let locals = locals.map(|sort| (LOCAL.to_string(), String::new(), sort.clone()));
         let helpers =
             self.algorithm.functions.iter().filter(|it| self.of_object.contains(&it.name));
         let field =
@@ -254,7 +253,9 @@ impl<'a> Instance<'a> {
             name: crate::describe::snake_case(name),
             type_name: format!("{name}Alone"),
             doc: String::new(),
-            generics: locals.collect(),
+            generics: vec![],
+            own_types: locals.cloned().collect(),
+            imported_types: vec![],
             state: Sort::Struct(
                 heardof_model::datum::interned(&format!("{name}Alone")),
                 vec![(field.name, field.sort.clone())],
@@ -274,9 +275,12 @@ impl<'a> Instance<'a> {
             functions: helpers.cloned().collect(),
             specs: vec![claim],
             problems: vec![],
+            components: vec![],
+            adversary: None,
+            surroundings: Surroundings::default(),
         };
 
-        sorts::infer_derived(&mut alone, self.algorithm).ok()?;
+        sorts::infer_derived(&mut alone, &[self.algorithm]).ok()?;
         Typed::new(&alone).ok().map(|_| alone)
     }
 }
@@ -307,6 +311,6 @@ fn needed<'a>(
 
 /// What identifies the proofs of its components.
 fn standalone_digests(algorithm: &Algorithm) -> Option<Vec<u64>> {
-    let digest = |component: &Component| Some(component.standalone(algorithm).ok()?.digest());
-    Component::all(algorithm).iter().map(digest).collect()
+    let digest = |component: &Component| Some(standalone(component, algorithm).ok()?.digest());
+    algorithm.components.iter().map(digest).collect()
 }

@@ -10,7 +10,7 @@
 use crate::sorts::SortError;
 use crate::typed::source::call;
 use crate::typed::{ContextOp, Effects, MapOp, OptionOp, PhaseOp, Resolution};
-use heardof_model::ir::ascription::Ascription;
+use heardof_model::ir::ascription::{Ascription, Subject};
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Pat, Speaks};
 use heardof_model::{Datum, Phase, Pid, Sort};
 
@@ -105,16 +105,10 @@ fn project_reads(e: &mut Expr, original: &Expr, resolution: &Resolution<'_>) {
 
 /// Binds the last parameter of `function` to the given parameters.
 fn project_last_parameter(function: &mut Function) {
-    let position = function.params.len().saturating_sub(1).to_string();
+    let position = Subject::Parameter(function.params.len().saturating_sub(1));
     let (Ok(body), Some(last)) = (&mut function.body, function.params.last_mut()) else { return };
     // A written type that names the parameter by its position would now apply to the struct.
-    body.walk_mut(&mut |e| {
-        while let Some((_, inner)) =
-            Ascription::of(&e.node).filter(|(ascription, _)| ascription.variable == Some(&position))
-        {
-            *e = inner.clone();
-        }
-    });
+    body.remove_ascriptions(&|it| matches!(it, Ascription::Type(of, _) if *of == position));
     let pattern = Pat::Bind(std::mem::replace(last, NAME.into()));
     let binding = Expr::new(ExprNode::Let(
         pattern,

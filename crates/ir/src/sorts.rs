@@ -35,9 +35,10 @@ mod written;
 
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
-use heardof_model::ir::ascription::{self, Ascription, Erased};
-use heardof_model::ir::reserved::{self, LoopSyntax};
-use heardof_model::ir::{Algorithm, Arm, Expr, ExprNode, Function, Lambda, Op, Pos, Speaks};
+use heardof_model::ir::ascription::{self, Ascription, Mark};
+use heardof_model::ir::{
+    Algorithm, Arm, Expr, ExprNode, Function, Lambda, Op, Pos, Speaks, SpecKind,
+};
 use pending::{Pending, Use};
 use resolution::{Callee, Resolution};
 use std::collections::{BTreeMap, BTreeSet};
@@ -104,7 +105,7 @@ pub fn infer(algorithm: &mut Algorithm) -> Result<(), SortError> {
         *algorithm = erased;
     }
     let mut sorts = sorts.into_iter();
-    for body in algorithm.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
+    for body in algorithm.bodies_mut() {
         body.walk_mut(&mut |e| {
             if let ExprNode::Lambda(closure) = &mut e.node {
                 closure.sorts =
@@ -150,15 +151,16 @@ impl Erasure {
     fn of(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Erasure {
         let mut have_values = vec![];
         visit(algorithm, &mut |e| {
-            have_values
-                .extend(ascription::dropped(e).map(|inner| resolution.ty(inner) != Some(&Ty::Unit)))
+            if let Some((Mark::Statement, inner)) = e.mark() {
+                have_values.push(resolution.ty(inner) != Some(&Ty::Unit));
+            }
         });
         Erasure { have_values, of_sets: copied::of_sets(algorithm, resolution) }
     }
 
     fn apply(self, algorithm: &mut Algorithm) {
         copied::keep(algorithm, &self.of_sets);
-        ascription::remove_erased_operations(algorithm, &self.have_values);
+        ascription::remove_marks(algorithm, &self.have_values);
     }
 }
 
@@ -178,7 +180,7 @@ pub(crate) fn callable(algorithm: &Algorithm) -> impl Iterator<Item = &Function>
     algorithm
         .functions
         .iter()
-        .chain(algorithm.specs.iter().filter(|s| s.is_callable()).map(|s| &s.function))
+        .chain(algorithm.specs.iter().filter(|s| s.kind == SpecKind::Helper).map(|s| &s.function))
 }
 
 /// The types of the parameters of a marked function, in an algorithm with these parameters.
@@ -205,9 +207,7 @@ fn visit<'a>(algorithm: &'a Algorithm, visit: &mut dyn FnMut(&'a Expr)) {
 fn types(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Vec<String> {
     let mut types = vec![];
     visit(algorithm, &mut |e| {
-        types.extend(
-            resolution.ty(e).filter(|_| Ascription::of(&e.node).is_none()).map(Ty::to_string),
-        )
+        types.extend(resolution.ty(e).filter(|_| !e.is_ascription()).map(Ty::to_string))
     });
     types
 }
@@ -363,7 +363,8 @@ impl<'a> Inference<'a> {
         }
         let mut inference = Inference {
             generics: algorithm
-                .type_parameters()
+                .generics
+                .iter()
                 .map(|(name, _, sort)| (name.clone(), sort.clone()))
                 .collect(),
             methods: callable(algorithm)
@@ -381,9 +382,8 @@ impl<'a> Inference<'a> {
             standard::mention_durations(sorts.iter().copied(), algorithm.all_functions());
         inference.array_elements =
             sorts.into_iter().flat_map(collections::array_elements).collect();
-        inference.resolution.changing = callable(algorithm)
-            .map(|f| (f.name.as_str(), reserved::changed_parameters(f)))
-            .collect();
+        inference.resolution.changing =
+            callable(algorithm).map(|f| (f.name.as_str(), f.changed_parameters())).collect();
         inference
     }
 
@@ -473,7 +473,7 @@ impl<'a> Inference<'a> {
             self.one(f, params, result)?;
         }
         for spec in &a.specs {
-            let params = match (spec.is_callable(), spec.speaks) {
+            let params = match (spec.kind == SpecKind::Helper, spec.speaks) {
                 (true, _) if self.is_instantiated(&spec.function) => continue,
                 (true, _) => {
                     let Signature { params, result, .. } =
@@ -571,12 +571,6 @@ impl<'a> Inference<'a> {
             let receiver = self.expr(receiver)?;
             return self.used(&receiver, Use::Copied);
         }
-        if let Some((erased, receiver)) = Erased::of(&e.node) {
-            return self.expr(receiver).map(|ty| if erased.drops_value() { Ty::Unit } else { ty });
-        }
-        if let Some((ascription, inner)) = Ascription::of(&e.node) {
-            return self.ascribed(ascription, inner);
-        }
         Ok(match &e.node {
             ExprNode::Nat(k) => self.literal(*k),
             ExprNode::Bool(_) => Ty::Bool,
@@ -594,9 +588,19 @@ impl<'a> Inference<'a> {
                 let (of, index) = (self.expr(of)?, self.expr(index)?);
                 self.used(&of, Use::Index(index))?
             }
-            node if let Some(repeated) = LoopSyntax::of(node) => self.repetition(repeated)?,
-            node if let Some(operands) = reserved::changing_body(node) => {
-                self.changing_body(operands)?
+            ExprNode::Ascribe(Ascription::Mark(mark), inner) => {
+                let ty = self.expr(inner)?;
+                if *mark == Mark::Statement { Ty::Unit } else { ty }
+            }
+            ExprNode::Ascribe(Ascription::Type(subject, written), inner) => {
+                self.ascribed(subject, written, inner)?
+            }
+            ExprNode::For { source, body, until } => {
+                self.repetition(source, body, until.as_deref())?
+            }
+            ExprNode::Changing(changed, body) => {
+                changed.iter().try_for_each(|variable| self.expr(variable).map(drop))?;
+                self.expr(body)?
             }
             ExprNode::Call(name, args) => {
                 let args = self.args(args)?;

@@ -32,7 +32,7 @@ use heardof_core::assumptions::{self, Assumption, Violation, network_predicates}
 use heardof_core::ir::typed::{Effects, Typed};
 use heardof_core::value::{digest_bytes, encoded};
 use heardof_core::{Described, Faults, Value, describe, ir};
-use heardof_node::{LongLived, Unproved, agreed_stream, claims_append_only};
+use heardof_node::{LongLived, Outdated, Unproved, agreed_stream, claims_append_only};
 use proof::Proof;
 use segment::{OrderingId, Support};
 use std::fmt;
@@ -266,6 +266,11 @@ impl Orderings {
         let is_current = |each: &&Ordering| each.algorithm().is_some_and(|(id, _)| id == current);
         let mut relevant = self.all().find(is_current).into_iter().chain([&self.preferred]);
         relevant.any(|ordering| ordering.unproved().is_some())
+    }
+
+    /// The records that should be renewed.
+    pub(crate) fn outdated(&self) -> impl Iterator<Item = &Outdated> {
+        self.all().filter_map(|ordering| ordering.1.outdated())
     }
 
     pub(crate) fn check(&self) -> Result<(), String> {

@@ -155,6 +155,9 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
     if let Some(why) = config.orderings.preferred.unproved() {
         config.events.emit(&Event::warn(crate::events::UNPROVED).with("why", why));
     }
+    for why in config.orderings.outdated() {
+        config.events.emit(&Event::warn("outdated_proof").with("why", why));
+    }
     if config.storage.is_none() && !config.is_in_memory && admission.start == Start::Member {
         config.events.emit(&crate::config::storage_warning());
     }

@@ -1,4 +1,4 @@
-//! How the frozen types [`Sort`], [`Datum`] and `Ty` carry `Vec`, arrays,
+//! How [`Sort`], [`Datum`] and `Ty` carry `Vec`, arrays,
 //! `BTreeSet`, `BTreeMap` and iterators.
 //!
 //! | Rust | sort | datum | type |

@@ -1,6 +1,7 @@
 //! What the declaration of a struct or an enum says beyond its sort.
 
 use crate::Sort;
+use crate::ir::Adversary;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Facts about the user's types, by the name of the type.
@@ -10,12 +11,19 @@ pub struct Declarations {
     pub generic_fields: BTreeMap<String, BTreeMap<String, String>>,
     /// The types and the operations that they define themselves.
     own_operations: BTreeSet<(String, String)>,
-    /// The fields that the tools fill, by the names of the state and of the field, with their marks.
-    filled_fields: BTreeMap<(String, String), String>,
+    /// The fields that the tools fill, by the names of the state and of the field.
+    filled_fields: BTreeMap<(String, String), Filling>,
     /// The methods and the `default` of each type, by the names of the type and of the function.
     pub members: BTreeMap<(String, String), Vec<Member>>,
     /// Further structs and enums that the bodies of functions may use.
     pub local_types: Vec<Sort>,
+}
+
+/// The mark of a field that the tools fill.
+#[derive(Clone, Debug)]
+enum Filling {
+    Sent(String),
+    Restarts,
 }
 
 /// The texts of the helpers that a method or `default` needs, then its own text. There are none if
@@ -38,15 +46,26 @@ impl Declarations {
             .insert(field.to_string(), written.to_string());
     }
 
-    /// Records a field of a state that the tools fill. `mark` is `restarts`, or `sent` and a round.
-    pub fn filled_field(&mut self, of: &str, field: &str, mark: &str) {
-        self.filled_fields.insert((of.to_string(), field.to_string()), mark.to_string());
+    /// Records a field of a state that is marked `#[sent(round)]`.
+    pub fn history_field(&mut self, of: &str, field: &str, round: &str) {
+        self.filled_fields.insert((of.into(), field.into()), Filling::Sent(round.into()));
     }
 
-    /// These fields of a state, each with its mark.
-    pub fn filled_fields(&self, of: &str) -> impl Iterator<Item = (&str, &str)> {
-        let own = self.filled_fields.iter().filter(move |((state, _), _)| state == of);
-        own.map(|((_, field), mark)| (field.as_str(), mark.as_str()))
+    /// Records a field of a state that is marked `#[restarts]`.
+    pub fn counter_field(&mut self, of: &str, field: &str) {
+        self.filled_fields.insert((of.into(), field.into()), Filling::Restarts);
+    }
+
+    /// An adversary that has nothing but these fields of a state.
+    pub fn filled_fields(&self, of: &str) -> Adversary {
+        let mut adversary = Adversary::default();
+        for ((_, field), filling) in self.filled_fields.iter().filter(|((it, _), _)| it == of) {
+            match filling {
+                Filling::Sent(round) => adversary.histories.push((round.clone(), field.clone())),
+                Filling::Restarts => adversary.counters.push(field.clone()),
+            }
+        }
+        adversary
     }
 
     /// Records that a type has an inherent method of this name, or for `*` that it implements

@@ -3,8 +3,8 @@
 //! The attributes `#[process]`, `#[round]`, `#[spec]`, `#[problem]` and `#[pure]` write, next to
 //! the untouched Rust item, the same item as text in the form of [`text`].
 //! `describe` parses these texts, infers sorts and returns one
-//! [`Algorithm`]. This is the stable input format. The tools resolve it to a typed program (the
-//! hidden module `typed`) and read that.
+//! [`Algorithm`]. The tools resolve it to a typed program, and read that. Only its [`encoding`] is
+//! frozen.
 //!
 //! The IR is plain data: `Eq`, `Hash`, and what [`text::print`] prints parses back to the same
 //! tree.
@@ -21,20 +21,27 @@
 //! (if@7:9 (op > (op * 2 (method len mailbox)) (method n ctx)) (set (field p vote) (variant Some v)) (unit))
 //! ```
 
+mod algorithm;
 pub mod ascription;
 mod bare;
+mod component;
 pub mod encoding;
+mod faults;
 mod linearizable;
-pub mod local;
 pub mod reserved;
 #[cfg(test)]
 mod sample;
-pub mod sometimes;
 mod surroundings;
 pub mod text;
 mod walk;
 
 pub use crate::datum::{Datum, Sort};
+pub use algorithm::Algorithm;
+pub use component::Component;
+pub use faults::Adversary;
+pub use surroundings::Surroundings;
+
+use ascription::Ascription;
 use std::fmt;
 
 /// Where a construct stands in the user's file. `line` is 1-based, `column` 1-based, both 0 when
@@ -176,6 +183,19 @@ pub enum ExprNode {
     Let(Pat, Box<Expr>),
     /// `place = e`: the place is a variable or a chain of fields.
     Set(Box<Expr>, Box<Expr>),
+    /// `for pattern in source { .. }`.
+    For {
+        /// What the loop iterates over.
+        source: Box<Expr>,
+        /// A closure of the item.
+        body: Box<Expr>,
+        /// The loop ends after an iteration after which this holds.
+        until: Option<Box<Expr>>,
+    },
+    /// The body of a function, behind the variables of its `&mut` parameters.
+    Changing(Vec<Expr>, Box<Expr>),
+    /// An expression with a written type or a mark. Its value is that of the expression.
+    Ascribe(Ascription, Box<Expr>),
 }
 
 /// `|p1, p2| body`.
@@ -235,6 +255,20 @@ pub struct Function {
     pub params: Vec<String>,
     /// Its body, or the reason why it is outside the subset (`#[native("reason")]`).
     pub body: Result<Expr, String>,
+}
+
+impl Function {
+    /// The positions of its `&mut` parameters.
+    pub fn changed_parameters(&self) -> Vec<usize> {
+        let body = self.body.as_ref().map(|body| &body.unascribed().node);
+        let Ok(ExprNode::Changing(changed, _)) = body else { return vec![] };
+
+        let position = |e: &Expr| match &e.unascribed().node {
+            ExprNode::Var(used) => self.params.iter().position(|name| name == used),
+            _ => None,
+        };
+        changed.iter().filter_map(position).collect()
+    }
 }
 
 /// A field of the process state.
@@ -304,7 +338,11 @@ pub enum SpecKind {
     },
     /// `#[termination]`: what the last stage must imply.
     Termination,
-    /// No mark: a helper of the specification. Also `#[sometimes]`: see [`SpecText::is_sometimes`].
+    /// `#[sometimes]`: some reachable state, or some step, has to satisfy it.
+    Sometimes,
+    /// `#[restart_limit]`: a restart leads only to states that satisfy it.
+    RestartLimit,
+    /// No mark. Only these functions of the specification can be called.
     Helper,
 }
 
@@ -313,6 +351,24 @@ pub enum SpecKind {
 pub const EVENTUALLY_ALWAYS: usize = 0;
 
 impl SpecKind {
+    /// The name of the attribute; empty for a helper.
+    pub fn mark(&self) -> &'static str {
+        match self {
+            SpecKind::Initial => "initial",
+            SpecKind::Resilience => "resilience",
+            SpecKind::Safety => "safety",
+            SpecKind::Property => "property",
+            SpecKind::Lemma { .. } => "lemma",
+            SpecKind::Invariant(_) => "invariant",
+            SpecKind::Liveness { .. } => "liveness",
+            SpecKind::Progress { .. } => "progress",
+            SpecKind::Termination => "termination",
+            SpecKind::Sometimes => "sometimes",
+            SpecKind::RestartLimit => "restart_limit",
+            SpecKind::Helper => "",
+        }
+    }
+
     /// Whether it is a `#[liveness]` predicate that holds in every phase from some phase on.
     pub fn is_eventually_always(&self) -> bool {
         matches!(self, SpecKind::Liveness { stage: Some(EVENTUALLY_ALWAYS), .. })
@@ -371,106 +427,6 @@ pub struct SpecText {
     pub doc: String,
     /// Its text.
     pub function: Function,
-}
-
-/// A whole algorithm as data.
-#[derive(Clone, Eq, Debug)]
-pub struct Algorithm {
-    /// The name in snake case: `last_voting`.
-    pub name: String,
-    /// The name of the state type: `LastVoting`.
-    pub type_name: String,
-    /// The documentation of the state type.
-    pub doc: String,
-    /// Generic parameters: name, bounds as written, the sort they were instantiated with. An entry
-    /// called `$local` is instead a struct or an enum that only the bodies of functions use,
-    /// `$component` stores an algorithm inside this one, and `$surroundings` is for proof records.
-    pub generics: Vec<(String, String, Sort)>,
-    /// The sort of the state.
-    pub state: Sort,
-    /// Its fields.
-    pub fields: Vec<Field>,
-    /// The sort of the parameters (`Unit` for none).
-    pub parameters: Sort,
-    /// The sort of requests (`Unit` for none).
-    pub request: Sort,
-    /// The sort of the input.
-    pub input: Sort,
-    /// Whether a process that has halted passes on its outputs:
-    /// [`Process::TRANSFERABLE`](crate::Process::TRANSFERABLE).
-    pub transferable: bool,
-    /// `init(input, ctx)`.
-    pub init: Function,
-    /// `halted(self)`.
-    pub halted: Option<Function>,
-    /// `coordinator(phase, n, parameters)`.
-    pub coordinator: Option<Function>,
-    /// `faults(parameters)`.
-    pub faults: Option<Function>,
-    /// The rounds of a phase.
-    pub rounds: Vec<Round>,
-    /// Methods of the state named in the text (`proposal`, `decision`), and `#[pure]` helpers, by
-    /// name.
-    pub functions: Vec<Function>,
-    /// The specification.
-    pub specs: Vec<SpecText>,
-    /// The problems it claims to solve.
-    pub problems: Vec<String>,
-}
-
-impl Algorithm {
-    /// The helper or method called `name`.
-    pub fn function(&self, name: &str) -> Option<&Function> {
-        self.functions.iter().find(|f| f.name == name)
-    }
-    /// The specification function called `name`.
-    pub fn spec(&self, name: &str) -> Option<&SpecText> {
-        self.specs.iter().find(|s| s.name == name)
-    }
-    /// Whether every phase is good from some phase on: it has `#[liveness]` predicates, and all are
-    /// `eventually_always`.
-    pub fn has_consecutive_good_phases(&self) -> bool {
-        let mut predicates = self
-            .specs
-            .iter()
-            .filter(|spec| matches!(spec.kind, SpecKind::Liveness { .. }))
-            .peekable();
-        predicates.peek().is_some() && predicates.all(|spec| spec.kind.is_eventually_always())
-    }
-    /// Whether it uses `heardof::signatures`.
-    pub fn has_signatures(&self) -> bool {
-        self.rounds
-            .iter()
-            .map(|round| &round.message)
-            .chain([&self.state])
-            .any(Sort::has_signatures)
-    }
-    /// Every function of the text: process, rounds, helpers, specification.
-    pub fn all_functions(&self) -> impl Iterator<Item = &Function> {
-        std::iter::once(&self.init)
-            .chain(&self.halted)
-            .chain(&self.coordinator)
-            .chain(&self.faults)
-            .chain(
-                self.rounds.iter().flat_map(|r| [&r.send, &r.update].into_iter().chain(&r.ready)),
-            )
-            .chain(&self.functions)
-            .chain(self.specs.iter().map(|s| &s.function))
-    }
-    /// The same, to be changed.
-    pub fn all_functions_mut(&mut self) -> impl Iterator<Item = &mut Function> {
-        std::iter::once(&mut self.init)
-            .chain(&mut self.halted)
-            .chain(&mut self.coordinator)
-            .chain(&mut self.faults)
-            .chain(
-                self.rounds
-                    .iter_mut()
-                    .flat_map(|r| [&mut r.send, &mut r.update].into_iter().chain(&mut r.ready)),
-            )
-            .chain(&mut self.functions)
-            .chain(self.specs.iter_mut().map(|s| &mut s.function))
-    }
 }
 
 impl Expr {

@@ -1,4 +1,4 @@
-//! How the frozen types [`Sort`] and [`Datum`] carry `Result` and `Duration`.
+//! How [`Sort`] and [`Datum`] carry `Result` and `Duration`.
 //!
 //! | Rust | sort |
 //! |---|---|

@@ -216,7 +216,7 @@ struct Finder<'a> {
 
 impl<'a> Finder<'a> {
     fn visit(&mut self, e: &'a Expr, role: Role) {
-        if !std::ptr::eq(e, e.unascribed()) {
+        if e.is_ascription() {
             // A written type stays, and the expression inside it is mutated.
             return self.child(0, e.children()[0], role);
         }

@@ -22,9 +22,6 @@ pub fn with_references(
     Printer { operation, references: vec![] }.at(e, strength)
 }
 
-/// The reserved name of a loop.
-pub(super) const FOR: &str = "$for";
-
 /// The operator that a reserved name stands for.
 pub(super) fn operator(name: &str) -> Option<&'static str> {
     const OPERATORS: [(&str, &str); 7] = [
@@ -48,7 +45,6 @@ struct Printer<'a> {
 
 impl Printer<'_> {
     fn at(&self, e: &Expr, outer: u8) -> String {
-        let e = e.unascribed();
         match &e.node {
             ExprNode::Nat(k) => k.to_string(),
             ExprNode::Bool(b) => b.to_string(),
@@ -124,9 +120,22 @@ impl Printer<'_> {
                 )
             }
             ExprNode::Block(_) => self.body(e),
+            ExprNode::Ascribe(_, inner) | ExprNode::Changing(_, inner) => self.at(inner, outer),
+            ExprNode::For { source, body, until } => {
+                self.repetition(source, body, until.as_deref())
+            }
             ExprNode::Let(p, e) => format!("let {} = {};", pattern(p), self.at(e, 0)),
             ExprNode::Set(place, e) => format!("{} = {};", self.at(place, 0), self.at(e, 0)),
         }
+    }
+
+    fn repetition(&self, source: &Expr, body: &Expr, until: Option<&Expr>) -> String {
+        let ExprNode::Lambda(closure) = &body.node else {
+            unreachable!("inference has found the closure of the loop")
+        };
+        let item = pattern(&closure.params[0].0);
+        let exit = until.map_or(String::new(), |until| format!(" until {}", self.at(until, 0)));
+        format!("for {item} in {} {}{exit}", self.at(source, 0), self.body(&closure.body))
     }
 
     /// The syntax that a call with a reserved name stands for.
@@ -165,17 +174,6 @@ impl Printer<'_> {
             }
             ("$default", _) => "Default::default()".into(),
             ("$panic" | "$assertion", _) => "panic!()".into(),
-            ("$mut", [.., body]) => self.at(body, outer),
-            (FOR, [source, Expr { node: ExprNode::Lambda(body), .. }, until @ ..]) => {
-                let exit: String =
-                    until.iter().map(|until| format!(" until {}", self.at(until, 0))).collect();
-                format!(
-                    "for {} in {} {}{exit}",
-                    pattern(&body.params.first()?.0),
-                    self.at(source, 0),
-                    self.body(&body.body)
-                )
-            }
             _ => return None,
         })
     }
@@ -307,7 +305,7 @@ mod tests {
                 "vec![Default::default(), vec![0; n]]",
             ),
             (
-                "(call $mut v (call $for v (lam (x) (if x (unit) (call $assertion))) done))",
+                "(changing v (for v (lam (x) (if x (unit) (call $assertion))) done))",
                 "for x in v { assert!(x); } until done",
             ),
             ("(call to q (index s i))", "to(q, s[i])"),

@@ -115,7 +115,7 @@ pub use long_lived::{Attempt, LongLived, Offer};
 pub use monitor::{Monitor, Seen};
 pub use node::Node;
 pub use output::{Alarm, Output};
-pub use proof::{Cause as UnprovedCause, Unproved};
+pub use proof::{Cause as UnprovedCause, Outdated, Unproved};
 pub use screen::Judge;
 pub use screen::Validity;
 pub use steady::Steady;

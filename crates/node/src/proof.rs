@@ -5,14 +5,20 @@
 //! of the specification.
 
 mod arguments;
+mod outdated;
 mod source;
 mod text;
 
+pub use outdated::Outdated;
 pub use text::{FormatError, Records};
 
 use heardof_core::Datum;
+use heardof_core::ir::inflow::Inflow;
+use heardof_core::ir::size_limits::{SizeLimits, TooLarge};
+use heardof_core::ir::typed::Typed;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::value::digest_bytes;
+use outdated::PROVER_VERSION;
 use source::{Generic, Spelling};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -39,6 +45,8 @@ pub struct Record {
     generics: Vec<Generic>,
     /// The digests of the declarations around the proved source. A record of 0.1.4 has none.
     surroundings: Option<Surroundings>,
+    /// The version of the prover's rules. A record from before 0.2.0 has none.
+    prover: Option<u8>,
 }
 
 /// The rules by which `prove` lists the surroundings.
@@ -68,9 +76,9 @@ impl Surroundings {
 
 /// The declarations around `algorithm`, each after the first version that lists it.
 fn declarations(algorithm: &Algorithm) -> impl Iterator<Item = (u8, &str)> {
-    algorithm.surroundings().map(|line| match line.split_once("| ") {
+    algorithm.surroundings.0.iter().map(|line| match line.split_once("| ") {
         Some((mark, declaration)) if let Ok(since) = mark.parse() => (since, declaration),
-        _ => (1, line),
+        _ => (1, line.as_str()),
     })
 }
 
@@ -102,6 +110,8 @@ pub enum Cause {
     TypeArgument(String),
     /// The proof covers only this value of a parameter, such as `f=1`.
     Parameter(String),
+    /// A number in the parameters is larger than the proof assumes.
+    LargeParameter(TooLarge),
     /// The last proof of this source has failed.
     Failed,
     /// The record does not list this property as proved.
@@ -122,6 +132,7 @@ impl Record {
             digest,
             generics,
             surroundings: Some(Surroundings::of(algorithm)),
+            prover: Some(PROVER_VERSION),
             ..Record::default()
         }
     }
@@ -166,7 +177,7 @@ fn digest_of(declaration: &str) -> u64 {
 }
 
 /// Succeeds if the `given` records, or those of the `catalogue`, prove all properties of `algorithm`
-/// with these parameters.
+/// with these parameters. The result says whether that record should be renewed.
 ///
 /// # Errors
 /// What the given records lack.
@@ -175,19 +186,27 @@ pub fn check(
     parameters: &Datum,
     given: Option<&[u8]>,
     catalogue: &str,
-) -> Result<(), Unproved> {
+) -> Result<Option<Outdated>, Unproved> {
     let unproved = |cause, command| Unproved { algorithm: algorithm.name.clone(), cause, command };
     let check_in = |bytes| {
         let records =
             Records::parse(bytes).map_err(|error| unproved(Cause::Unreadable(error), None))?;
         let record = records.get(&algorithm.name).ok_or(unproved(Cause::NotListed, None))?;
         let checked = record.check(algorithm, parameters);
-        checked.map_err(|cause| unproved(cause, Some(record.command.clone())))
+        checked.map_err(|cause| unproved(cause, Some(record.command.clone())))?;
+        Ok(Outdated::of(record, algorithm))
     };
 
     // An edited copy of a catalogue's algorithm has its name, and is as unknown as any other.
-    check_in(catalogue.as_bytes())
-        .or_else(|_| given.map_or(Err(unproved(Cause::NoRecord, None)), check_in))
+    let outdated = check_in(catalogue.as_bytes())
+        .or_else(|_| given.map_or(Err(unproved(Cause::NoRecord, None)), check_in))?;
+
+    if *parameters != Datum::Unit {
+        let typed = Typed::new(algorithm).expect("assembly has checked its types");
+        let checked = SizeLimits::of(&typed).check(Inflow::Parameters, parameters);
+        checked.map_err(|why| unproved(Cause::LargeParameter(why), None))?;
+    }
+    Ok(outdated)
 }
 
 impl Unproved {
@@ -207,6 +226,7 @@ impl fmt::Display for Unproved {
         let command = command.as_deref().unwrap_or("heardof prove FILE --record");
         match cause {
             Cause::NoRecord => write!(f, "run `{command}`, and pass the file to `Builder::proof`"),
+            Cause::LargeParameter(_) => f.write_str("choose smaller parameters"),
             _ => write!(f, "run `{command}` in its crate until it succeeds, and build again"),
         }
     }
@@ -233,6 +253,7 @@ impl fmt::Display for Cause {
                  `{name}`"
             ),
             Cause::Parameter(value) => write!(f, "its proof covers only `{value}`"),
+            Cause::LargeParameter(why) => why.fmt(f),
             Cause::Failed => f.write_str("its last proof has failed"),
             Cause::Property(name) => write!(f, "its proof record lacks the claim `{name}`"),
         }

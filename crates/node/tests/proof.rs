@@ -13,7 +13,6 @@ mod supertrait;
 mod written;
 
 use heardof_algorithms::*;
-use heardof_core::ir::components::Component;
 use heardof_core::ir::text::parse_functions;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Speaks, SpecKind, SpecText};
 use heardof_core::{Datum, Described, Phase, Set, Sort, describe};
@@ -22,9 +21,7 @@ use heardof_node::proof::{Cause, FormatError, Record, Records, check};
 /// `method_edited` stands for a later version of this crate, so its `max` counts for no other file.
 fn source<P: Described>() -> Algorithm {
     let mut algorithm = describe::<P>().unwrap();
-    let mut surroundings = algorithm.take_surroundings();
-    surroundings.retain(|declaration| !declaration.contains("method_edited.rs"));
-    algorithm.add_surroundings(surroundings);
+    algorithm.surroundings.0.retain(|declaration| !declaration.contains("method_edited.rs"));
     algorithm
 }
 
@@ -65,8 +62,8 @@ fn the_catalogue_is_proved_with_any_type_arguments() {
         source::<OneStepConsensus<(u8, bool)>>(),
         source::<ConsensusCommit>(),
     ] {
-        let arguments = Vec::from_iter(algorithm.type_parameters());
-        assert_eq!(check(&algorithm, &Datum::Unit, None, PROOFS), Ok(()), "{arguments:?}");
+        let arguments = &algorithm.generics;
+        assert_eq!(check(&algorithm, &Datum::Unit, None, PROOFS), Ok(None), "{arguments:?}");
     }
 }
 
@@ -107,16 +104,30 @@ fn every_edit_but_a_comment_outdates_a_record() {
 }
 
 #[test]
+fn an_earlier_record_is_outdated_only_if_the_prover_rewrites_its_algorithm() {
+    for (algorithm, is_rewritten) in
+        [(source::<ConsensusCommit>(), true), (source::<LastVoting<u64>>(), false)]
+    {
+        let is_outdated = |file: &str| {
+            check(&algorithm, &Datum::Unit, Some(file.as_bytes()), "").unwrap().is_some()
+        };
+        let current = recorded(&algorithm, |_| ());
+        let earlier = current.replace("proof 2", "proof 1").replace("prover 2\n", "");
+        // The proof of another algorithm rewrites the file.
+        let rewritten = Records::parse(earlier.as_bytes()).unwrap().to_string();
+
+        assert!(!is_outdated(&current));
+        assert_eq!([is_outdated(&earlier), is_outdated(&rewritten)], [is_rewritten; 2]);
+    }
+}
+
+#[test]
 fn the_specification_of_a_component_counts() {
     let mut algorithm = source::<ConsensusCommit>();
     let file = recorded(&algorithm, |_| ());
-    let specs = Component::all(&algorithm).remove(0).algorithm.specs;
-    let name = &specs.last().unwrap().name;
 
-    let (_, stored, _) =
-        algorithm.generics.iter_mut().find(|entry| entry.0 == "$component").unwrap();
-    *stored = stored.replace(&format!("(fn {name}"), &format!("(fn {}", name.to_uppercase()));
-    assert_ne!(Component::all(&algorithm)[0].algorithm.specs, specs);
+    let specs = &mut algorithm.components[0].algorithm.specs;
+    specs.last_mut().unwrap().function.name.make_ascii_uppercase();
     assert_eq!(cause(&algorithm, &file), Some(Cause::Edited));
 }
 
@@ -215,7 +226,7 @@ fn a_file_is_read_as_editors_save_it_and_damage_is_refused() {
     let next_line = FormatError::Line(file.lines().count() + 1);
     for (text, expected) in [
         (String::new(), Cause::NotListed),
-        (file.replace("proof 1", "proof 2"), Cause::Unreadable(FormatError::Header)),
+        (file.replace("proof 2", "proof 3"), Cause::Unreadable(FormatError::Header)),
         (format!("<<<<<<< HEAD\n{file}"), Cause::Unreadable(FormatError::Line(1))),
         (format!("{file}unless n > 3\n"), Cause::Unreadable(next_line.clone())),
         (format!("{file}algorithm counter\n"), Cause::Unreadable(next_line)),
@@ -237,7 +248,7 @@ fn proved(text: &str) -> String {
     assert_eq!(reading.errors, []);
 
     let mut algorithm = reading.algorithms.remove(0).algorithm;
-    algorithm.add_surroundings(heardof_reader::surroundings(&reading.files, &load).unwrap());
+    algorithm.surroundings.0.extend(heardof_reader::surroundings(&reading.files, &load).unwrap());
     recorded(&algorithm, |_| ())
 }
 
@@ -260,7 +271,7 @@ fn accepting_versions(root: &str) -> Vec<u8> {
         _ => Err(std::io::ErrorKind::NotFound.into()),
     };
     let file = heardof_reader::File { path: "/src/a.rs".into(), text: text.into() };
-    edited.add_surroundings(heardof_reader::surroundings(&[file], &load).unwrap());
+    edited.surroundings.0.extend(heardof_reader::surroundings(&[file], &load).unwrap());
 
     let accepts = |version: &u8| {
         let record = record.replace("surroundings 3", &format!("surroundings {version}"));

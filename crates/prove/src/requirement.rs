@@ -119,19 +119,7 @@ pub struct Requirement {
 impl Requirement {
     /// The name of its attribute.
     pub fn mark(&self) -> &'static str {
-        match self.kind {
-            SpecKind::Initial => "initial",
-            SpecKind::Resilience => "resilience",
-            SpecKind::Safety => "safety",
-            SpecKind::Property => "property",
-            SpecKind::Lemma { .. } => "lemma",
-            SpecKind::Invariant(_) => "invariant",
-            SpecKind::Liveness { .. } => "liveness",
-            SpecKind::Progress { .. } => "progress",
-            SpecKind::Termination => "termination",
-            // Other helpers are no requirements.
-            SpecKind::Helper => "sometimes",
-        }
+        self.kind.mark()
     }
 }
 
@@ -148,6 +136,8 @@ fn is_claim(kind: &SpecKind) -> bool {
         | SpecKind::Resilience
         | SpecKind::Safety
         | SpecKind::Liveness { .. }
+        | SpecKind::Sometimes
+        | SpecKind::RestartLimit
         | SpecKind::Helper => false,
     }
 }
@@ -182,11 +172,10 @@ impl Requirements {
         let subject = |condition: &Condition| {
             coverage.subjects.get(&condition.name).copied().unwrap_or(Subject::Algorithm)
         };
-        let marked = algorithm
-            .specs
-            .iter()
-            .enumerate()
-            .filter(|(_, spec)| spec.kind != SpecKind::Helper || spec.is_sometimes());
+        let marked =
+            algorithm.specs.iter().enumerate().filter(|(_, spec)| {
+                !matches!(spec.kind, SpecKind::Helper | SpecKind::RestartLimit)
+            });
         let list = marked.map(|(index, spec)| {
             let is_assumption = match spec.kind {
                 SpecKind::Safety => problem.assumed.contains(&spec.name),
@@ -298,7 +287,7 @@ impl Requirements {
         let first = |wanted: Option<Outcome>| {
             requirement.conditions.iter().find(|name| outcome(name) == wanted)
         };
-        if requirement.kind == SpecKind::Helper {
+        if requirement.kind == SpecKind::Sometimes {
             Status::LeftToCheck
         } else if requirement.kind == SpecKind::Termination && !requirement.is_claim {
             Status::NotClaimed

@@ -5,7 +5,7 @@
 
 use crate::{Diagnostic, brackets, file};
 use heardof_core::describe::{DescribeError, with_helper};
-use heardof_core::ir::ascription::Ascription;
+use heardof_core::ir::ascription::{Ascription, Subject};
 use heardof_core::ir::{Algorithm, Expr, Function, Pos, text};
 use heardof_syntax::Errors;
 use heardof_syntax::lower::{self, Item, Rules, Sibling};
@@ -70,7 +70,9 @@ fn helper(
     let parsed = text::parse_functions(&lowered.text);
     let function = parsed.map_err(|error| error_at(Pos::default(), error))?.remove(0);
     let ascribe = |body, (name, written): &(String, &str)| {
-        Expr::new(Ascription { variable: Some(name), written }.around(body))
+        Expr::new(
+            Ascription::Type(Subject::Variable(name.clone()), written.to_string()).around(body),
+        )
     };
     let body = function.body.map(|body| variables.iter().fold(body, ascribe));
     Ok(Function { name: NAME.into(), params: function.params, body })

@@ -16,6 +16,7 @@ use crate::paths::last_name;
 use crate::types::arguments;
 use crate::world::{Found, Id, Space, World};
 use heardof_core::declarations::Declarations;
+use heardof_syntax::items::Filling;
 use heardof_syntax::items::{Methods, Spec};
 use heardof_syntax::lower::builtins;
 use std::collections::{BTreeMap, BTreeSet};
@@ -203,8 +204,12 @@ pub(crate) fn declarations(world: &World<'_>) -> Declarations {
         for (field, written) in item.shape().iter().flat_map(|shape| shape.generic_fields()) {
             declarations.generic_field(&name_of(world, id), &field, &written);
         }
-        for (field, mark) in &item.filled {
-            declarations.filled_field(&name_of(world, id), field, mark);
+        for (field, filling) in &item.filled {
+            let of = name_of(world, id);
+            match filling {
+                Filling::Sent(round) => declarations.history_field(&of, field, round),
+                Filling::Restarts => declarations.counter_field(&of, field),
+            }
         }
     }
     for module in (0..world.len()).filter(|m| world.is_users(*m)) {

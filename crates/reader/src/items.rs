@@ -99,7 +99,7 @@ pub(crate) struct Type {
     /// The text of its `default`, if that is derived.
     pub default: Option<String>,
     /// The fields that the tools fill, with their marks.
-    pub filled: Vec<(String, String)>,
+    pub filled: Vec<(String, items::Filling)>,
 }
 
 /// What a type derives of the language.

@@ -157,9 +157,7 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         Err(error) => error,
     };
     let (name, at) = match &error {
-        DescribeError::Sort(error) => {
-            (ir::sometimes::written_name(&error.function).to_string(), error.at)
-        }
+        DescribeError::Sort(error) => (error.function.clone(), error.at),
         DescribeError::Ambiguous { function, second, .. } => (function.clone(), *second),
         DescribeError::Cycle { functions, at } => {
             (functions.first().cloned().unwrap_or_default(), *at)
@@ -296,7 +294,7 @@ fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
 
 fn marked(world: &World<'_>, module: usize, m: &Marked, problem: Option<&str>) -> SpecSource {
     SpecSource {
-        name: m.registered_name(),
+        name: m.sig.ident.unraw().to_string(),
         kind: kind(world, module, &m.mark),
         speaks: speaks(&m.sig),
         source: passage(world, module, std::slice::from_ref(&m.text)),
@@ -341,7 +339,8 @@ fn kind(world: &World<'_>, module: usize, mark: &Mark) -> ir::SpecKind {
         MarkKind::Initial => ir::SpecKind::Initial,
         MarkKind::Resilience => ir::SpecKind::Resilience,
         MarkKind::Safety => ir::SpecKind::Safety,
-        MarkKind::Property if mark.is_helper() => ir::SpecKind::Helper,
+        MarkKind::Sometimes => ir::SpecKind::Sometimes,
+        MarkKind::RestartLimit => ir::SpecKind::RestartLimit,
         MarkKind::Property => ir::SpecKind::Property,
         MarkKind::Lemma(rounds) => ir::SpecKind::Lemma { rounds: names(rounds) },
         MarkKind::Termination => ir::SpecKind::Termination,

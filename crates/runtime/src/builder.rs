@@ -25,7 +25,7 @@ use heardof_log::internal::{PROOFS, channel, decode, known, panic_message, rando
 use heardof_log::{Error, MAX_QUEUED, Pending};
 use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, behaviour, serve};
 use heardof_net::{directory, signers_digest, signing_keys};
-use heardof_node::{Judge, LongLived, Node, Unproved, Validity, proof};
+use heardof_node::{Judge, LongLived, Node, Outdated, Unproved, Validity, proof};
 use serde::{Serialize, de::DeserializeOwned};
 use std::any::Any;
 use std::fmt::Display;
@@ -100,6 +100,7 @@ pub(crate) struct Checked {
     /// What the proof assumes of the first states, and no process can check.
     unchecked: Vec<Assumption>,
     unproved: Option<Unproved>,
+    outdated: Option<Outdated>,
 }
 
 fn failed(why: impl Display) -> Error {
@@ -351,8 +352,9 @@ impl<P: Described> Builder<P> {
         assumptions::check::<P>(cluster.n(), &parameters)
             .map_err(|why| failed(format!("{} cannot run: {why}", algorithm.name)))?;
 
-        let unproved =
-            proof::check(&algorithm, &parameters.to_datum(), self.proof.as_deref(), PROOFS).err();
+        let checked =
+            proof::check(&algorithm, &parameters.to_datum(), self.proof.as_deref(), PROOFS);
+        let (outdated, unproved) = (checked.clone().ok().flatten(), checked.err());
         let refusal = unproved.as_ref().and_then(Unproved::refusal);
         if let Some(why) = refusal.filter(|_| !self.allows_unproved) {
             return Err(failed(why));
@@ -367,11 +369,6 @@ impl<P: Described> Builder<P> {
 
         let typed = Typed::new(&algorithm).map_err(failed)?;
         let limits = SizeLimits::of(&typed);
-        if unproved.is_none() && !self.allows_unproved {
-            limits.check_value(Inflow::Parameters, &parameters).map_err(|why| {
-                failed(format!("{why}; to start without a proof, set `Builder::allow_unproved`"))
-            })?;
-        }
 
         let mut extensions = Extensions::default();
         extensions.checks_amnesia = true;
@@ -389,6 +386,7 @@ impl<P: Described> Builder<P> {
             allows_rotation: false,
             unchecked,
             unproved,
+            outdated,
         })
     }
 
@@ -405,7 +403,8 @@ impl<P: Described> Builder<P> {
         W: Work<P, Job = M::Job<P>>,
     {
         let Builder { cluster, storage, queue_limit, on_event, .. } = self;
-        let Checked { typed, limits, options, extensions, unchecked, unproved, .. } = checked;
+        let Checked { typed, limits, options, extensions, unchecked, unproved, outdated, .. } =
+            checked;
         let options = ServeOptions { storage, seed, ..options };
 
         let inbox = Arc::new(Inbox::new(queue_limit));
@@ -414,6 +413,7 @@ impl<P: Described> Builder<P> {
         let mut worker = Worker::new(work, inbox, extensions, on_event);
         worker.unchecked = unchecked;
         worker.unproved = unproved;
+        worker.outdated = outdated;
         worker.typed = Some(typed);
         worker.starter = Some(Box::new((sender, runtime)));
         Prepared { process: Unstarted { cluster, me, options, worker }, started: pending }

@@ -4,7 +4,7 @@ use heardof_core::Pid;
 use heardof_core::assumptions::Assumption;
 use heardof_net::Refused;
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
-use heardof_node::{Alarm, Notice, Unproved};
+use heardof_node::{Alarm, Notice, Outdated, Unproved};
 use std::fmt;
 use std::path::PathBuf;
 
@@ -36,6 +36,8 @@ pub enum Event {
     Unchecked(Assumption),
     /// No [proof record](crate::Builder::proof) covers the algorithm. Reported at each start.
     Unproved(Unproved),
+    /// The proof record should be renewed. Reported at each start.
+    OutdatedProof(Outdated),
     /// Members may lie, but this process cannot sign its batches, for this reason. Reported at each
     /// start.
     Unsigned(String),
@@ -83,6 +85,7 @@ impl fmt::Display for Event {
                 write!(f, "not guaranteed: the proof assumes {assumption}, and nothing checks that")
             }
             Event::Unproved(why) => write!(f, "warning: {why}"),
+            Event::OutdatedProof(why) => write!(f, "warning: {why}"),
             Event::Unsigned(why) => write!(
                 f,
                 "warning: batches are not signed, so one faulty member can end this service: {why}"

@@ -70,6 +70,6 @@ pub use handle::{Instances, LongLived, Mode, Runtime};
 pub use heardof_core::describe::Described;
 pub use heardof_log::{Error, Pending, Refusal};
 pub use heardof_net::{Cluster, NetError, Recovery, Refused, TransportKind};
-pub use heardof_node::{Alarm, Health, Notice, Unproved, UnprovedCause, Validity};
+pub use heardof_node::{Alarm, Health, Notice, Outdated, Unproved, UnprovedCause, Validity};
 pub use outputs::Outputs;
 pub use payload::Payload;

@@ -13,7 +13,7 @@ use heardof_net::{Clients, Extensions, NetError, Refused, Service, Waker};
 use heardof_node::keeper::Keeper;
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
 use heardof_node::meter::NeededTurn;
-use heardof_node::{Alarm, App, Health, InstanceId, Join, Node, Notice, Unproved};
+use heardof_node::{Alarm, App, Health, InstanceId, Join, Node, Notice, Outdated, Unproved};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -92,6 +92,8 @@ pub(crate) struct Worker<W, J> {
     pub(crate) unchecked: Vec<Assumption>,
     /// Reported when the node begins, and in its health.
     pub(crate) unproved: Option<Unproved>,
+    /// Reported when the node begins.
+    pub(crate) outdated: Option<Outdated>,
     /// The algorithm, until the node has begun.
     pub(crate) typed: Option<Arc<Typed>>,
     on_event: Box<dyn FnMut(&Event) + Send>,
@@ -124,6 +126,7 @@ impl<W, J> Worker<W, J> {
             starter,
             unchecked: vec![],
             unproved: None,
+            outdated: None,
             typed: None,
             on_event,
             failure,
@@ -223,6 +226,9 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
     fn begin(&mut self, node: &mut Node<P>) {
         if let Some(why) = self.unproved.clone() {
             (self.on_event)(&Event::Unproved(why));
+        }
+        if let Some(why) = self.outdated.take() {
+            (self.on_event)(&Event::OutdatedProof(why));
         }
 
         node.drop_messages_above(MAX_LARGE_MESSAGE);

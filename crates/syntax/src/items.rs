@@ -19,7 +19,7 @@ pub use pure::{Helper, Methods, Pure, pure};
 pub use round::{Round, round};
 pub use shape::{Field, Shape, Variant};
 pub use spec::{Marked, Problem, Spec, problem, provided_method, spec, supertraits};
-pub use state::{State, StateField, filled_fields, state};
+pub use state::{Filling, State, StateField, filled_fields, state};
 
 use crate::errors::Errors;
 use crate::lower::{self, Lowered, Outer, Rules};

@@ -93,7 +93,7 @@ pub fn arguments(mark: &Mark, sig: &Signature, errors: &mut Errors) -> bool {
     let found: Vec<String> = sig.inputs.iter().map(speaks_of).collect();
     let found: Vec<&str> = found.iter().map(String::as_str).collect();
     let (fits, wanted) = match mark.kind {
-        MarkKind::Property if !mark.is_restart_limit() => (
+        MarkKind::Property | MarkKind::Sometimes => (
             matches!(found.as_slice(), ["System"] | ["System", "System"]),
             "`(s: &System<Self>)` or `(old: &System<Self>, new: &System<Self>)`",
         ),

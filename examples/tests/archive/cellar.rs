@@ -9,7 +9,7 @@ use crate::http::PATIENCE;
 use heardof_algorithms::Replicated;
 use heardof_log::sqlite::{Rejection, Tables};
 use heardof_log::{Answers, Copies, Entry, Log, RequestId, State};
-use heardof_runtime::Runtime;
+use heardof_runtime::{Event, Runtime};
 use heardof_test_support::Sample;
 use rusqlite::Connection;
 use serde::{Deserialize, Serialize};
@@ -125,16 +125,20 @@ fn an_object_of_0_1_7_keeps_its_calls_and_accepts_its_record() {
     let last = answers.values().map(|number| number.parse::<u64>().unwrap()).max().unwrap();
 
     let cluster = runtimes::cluster("cellar", 3, "");
+    let (sender, events) = std::sync::mpsc::channel();
     let start = |id: usize, record: &str| {
+        let sender = sender.clone();
+        let report = move |event: &Event| _ = sender.send(event.clone());
         let (name, storage) = (cluster::NAMES[id], sample.join(id.to_string()));
         copy(&sample.join(name), &storage);
-        Gate::builder(cluster.clone(), id).storage(storage).on_event(|_| ()).proof(record).start(())
+        Gate::builder(cluster.clone(), id).storage(storage).on_event(report).proof(record).start(())
     };
     for majority in MAJORITIES {
         let gates = wait_all(majority.iter().map(|&id| start(id, &record)));
         assert!(!gates[0].health().is_unproved);
 
         let next = wait(gates[0].call(Op::Pass)).unwrap();
+        assert!(events.try_iter().any(|event| matches!(event, Event::OutdatedProof(_))));
         assert!((last + 1..=last + 7).contains(&next), "passage {next} after {last}");
         let credit = wait(gates[1].call(Op::Pay(0))).unwrap();
         assert!((250 - last - 7..=250 - next).contains(&credit), "the credit is {credit}");

@@ -1,9 +1,9 @@
 //! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `diagrams`, `compose`, `features`
 //! and `observe`: their loops and reports.
 
-use clap::{Args, Subcommand};
+use clap::{Args, Subcommand, ValueEnum};
 use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
-use heardof_campaign::composed::{Agreement, Composer, object_source};
+use heardof_campaign::composed::{Agreement, Composer, object_source, request_source};
 use heardof_campaign::features::{self, Case};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
 use heardof_campaign::{Source, diagrams, observed, ordinary, reduce, reduced, renamed, shrink};
@@ -13,6 +13,17 @@ use std::error::Error;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
+
+/// What `compose` generates.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub(crate) enum Composition {
+    /// Components with contracts, also nested ones.
+    Components,
+    /// Algorithms that are generic in an object.
+    Objects,
+    /// Components with their own requests.
+    Requests,
+}
 
 /// How many sources are printed for each kind of disagreement.
 const SHOWN_PER_KIND: usize = 3;
@@ -101,9 +112,9 @@ pub(crate) enum Command {
         /// The number of composed algorithms.
         #[arg(long, default_value_t = 500)]
         cases: u64,
-        /// Use algorithms that are generic in an object, instead of those with components.
-        #[arg(long)]
-        objects: bool,
+        /// The kind of the algorithms.
+        #[arg(long, value_enum, default_value_t = Composition::Components)]
+        kind: Composition,
         #[command(flatten)]
         common: Common,
     },
@@ -168,9 +179,7 @@ impl Command {
             Command::Rewrite { cases, prove_every, common } => {
                 rewrite(Report::new(common), cases, prove_every)?
             }
-            Command::Compose { cases, objects, common } => {
-                compose(Report::new(common), cases, objects)?
-            }
+            Command::Compose { cases, kind, common } => compose(Report::new(common), cases, kind)?,
             Command::Features { cases, prove_every, common } => {
                 features(Report::new(common), cases, prove_every)?
             }
@@ -521,10 +530,14 @@ fn renaming(mut report: Report, cases: u64) -> Result<Report, Failure> {
     Ok(report)
 }
 
-fn compose(mut report: Report, cases: u64, objects: bool) -> Result<Report, Failure> {
+fn compose(mut report: Report, cases: u64, kind: Composition) -> Result<Report, Failure> {
     let mut composer = Composer::new()?;
     for seed in report.seeds(cases) {
-        let source = if objects { object_source(seed) } else { composer.source(seed)? };
+        let source = match kind {
+            Composition::Components => composer.source(seed)?,
+            Composition::Objects => object_source(seed),
+            Composition::Requests => request_source(seed),
+        };
         let outcome = composer.compare(&source);
         if report.options.print {
             println!("// seed {seed}: {outcome:?}\n{source}");
@@ -540,7 +553,7 @@ fn compose(mut report: Report, cases: u64, objects: bool) -> Result<Report, Fail
             Err(why) => {
                 if report.disagreement(&format!("seed {seed}"), "composition", &why.to_string()) {
                     report.show(&format!("compose_{seed}.rs"), &source)?;
-                    let flag = if objects { " --objects" } else { "" };
+                    let flag = format!(" --kind {kind:?}").to_lowercase();
                     println!("repeat: {COMMAND} compose{flag} --seed {seed} --cases 1\n");
                 }
             }

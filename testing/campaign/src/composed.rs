@@ -2,11 +2,13 @@
 //!
 //! Example: the even seeds from 0 to 18 share one random component, which keeps the claims that the
 //! prover shows. Each puts another algorithm around it. An odd seed gives `nested` algorithms that
-//! calculate. [`object_source`] gives an algorithm that is generic in an object. If a source is
-//! proved, no run may panic or violate its claims.
+//! calculate. [`object_source`] gives an algorithm that is generic in an object, and
+//! [`request_source`] one whose component has its own requests. If a source is proved, no run may
+//! panic or violate its claims.
 
 mod nested;
 mod objects;
+mod requests;
 mod source;
 
 use crate::dice::Dice;
@@ -14,7 +16,7 @@ use crate::reading::read;
 use heardof_check::{CheckError, Monitor, Options, Violation, ViolationKind, assess};
 use heardof_core::Interpreted;
 use heardof_core::ir::Algorithm;
-use heardof_core::ir::components::{Component, with_contracts};
+use heardof_core::ir::components::{standalone, with_contracts};
 use heardof_core::ir::objects::{Split, split};
 use heardof_prove::condition::Problem;
 use heardof_prove::lower::{Lowering, lower};
@@ -48,6 +50,11 @@ pub enum Agreement {
 /// A source whose first algorithm is generic in an object.
 pub fn object_source(seed: u64) -> String {
     objects::file(&mut Dice::new(seed))
+}
+
+/// A source whose first algorithm gives a component its own requests.
+pub fn request_source(seed: u64) -> String {
+    requests::file(&mut Dice::new(seed))
 }
 
 /// The state of a campaign.
@@ -137,9 +144,9 @@ impl Composer {
     /// What is open in the modular proofs of the components, at any depth.
     fn open_in_components(&mut self, flat: &Algorithm) -> Result<Vec<String>, Failure> {
         let mut open = vec![];
-        for component in Component::all(flat) {
-            let inner = component.standalone(flat)?;
-            if Component::all(&inner).is_empty() {
+        for component in &flat.components {
+            let inner = standalone(component, flat)?;
+            if inner.components.is_empty() {
                 open.extend(self.open_conditions(&inner)?.1);
             } else {
                 open.extend(self.open_conditions(&with_contracts(&inner)?)?.1);

@@ -1,6 +1,6 @@
 //! A short seeded comparison of modular proofs with the checker.
 
-use heardof_campaign::composed::{Agreement, Composer, object_source};
+use heardof_campaign::composed::{Agreement, Composer, object_source, request_source};
 use heardof_test_support::not_tested;
 
 #[test]
@@ -23,17 +23,27 @@ fn no_run_violates_a_proved_composition() {
 #[test]
 #[ignore = "slow"]
 fn no_run_violates_an_algorithm_that_is_proved_apart_from_its_object() {
+    assert_agreement("objects", object_source, Agreement::Violated);
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_run_violates_a_proved_component_with_its_own_requests() {
+    assert_agreement("requests", request_source, Agreement::StoppedByRequirement);
+}
+
+/// Some sources must be proved, and some must be `wrong` in this way.
+fn assert_agreement(kind: &str, source: fn(u64) -> String, wrong: Agreement) {
     let Ok(mut composer) = Composer::new().map_err(not_tested) else { return };
     let mut found = vec![];
     for seed in 0..40 {
-        found.push(composer.compare(&object_source(seed)).unwrap_or_else(|why| {
-            panic!(
-                "{why}\ncargo run -p heardof-campaign -- compose --objects --seed {seed} --cases 1"
-            )
+        found.push(composer.compare(&source(seed)).unwrap_or_else(|why| {
+            let options = format!("--kind {kind} --seed {seed} --cases 1");
+            panic!("{why}\ncargo run -p heardof-campaign -- compose {options}")
         }));
     }
 
-    for wanted in [Agreement::Proved, Agreement::Violated] {
+    for wanted in [Agreement::Proved, wrong] {
         assert!(found.contains(&wanted), "no case is {wanted:?}: {found:?}");
     }
 }

@@ -5,8 +5,7 @@
 //! has no formula for a sample call.
 
 use heardof_builtins::{
-    Bound, Builtin, DURATION, Derived, DerivedOwner, Effects, ORDERING, Owner, Parameter,
-    Signature, TIME, Type, U64, U128, as_result,
+    Bound, Builtin, Derived, DerivedOwner, Effects, Owner, Parameter, Signature, TIME, Type,
 };
 use heardof_campaign::reading::read;
 
@@ -120,8 +119,12 @@ fn written(ty: &Type, generics: &[String; 3]) -> String {
         Type::B => generics[1].clone(),
         Type::C => generics[2].clone(),
         Type::Unit => "()".into(),
-        Type::Bool | Type::Usize | Type::U32 => format!("{ty:?}").to_lowercase(),
+        Type::Bool | Type::Usize | Type::U32 | Type::U64 | Type::U128 => {
+            format!("{ty:?}").to_lowercase()
+        }
         Type::Pid
+        | Type::Duration
+        | Type::Ordering
         | Type::Phase
         | Type::State
         | Type::Parameters
@@ -140,13 +143,7 @@ fn written(ty: &Type, generics: &[String; 3]) -> String {
         Type::Mailbox(inner) => format!("Mailbox<{}>", of(inner)),
         Type::Outbox(inner) => format!("Outbox<{}>", of(inner)),
         Type::Iter(inner) => format!("impl Iterator<Item = {}>", of(inner)),
-        _ if *ty == ORDERING => "Ordering".into(),
-        _ if *ty == DURATION => "Duration".into(),
-        _ if *ty == U64 => "u64".into(),
-        _ if *ty == U128 => "u128".into(),
-        _ if let Some([value, error]) = as_result(ty) => {
-            format!("Result<{}, {}>", of(value), of(error))
-        }
+        Type::Result(value, error) => format!("Result<{}, {}>", of(value), of(error)),
         Type::Unsigned(inner) => format!("unsigned {}", of(inner)),
         Type::Pair(a, b) => format!("({}, {})", of(a), of(b)),
         Type::Map(key, value) => format!("Map<{}, {}>", of(key), of(value)),
@@ -229,7 +226,7 @@ fn sample(row: &Signature) -> String {
     let mut value = |ty: &Type| match if let Type::Ref(inner) = ty { inner } else { ty } {
         Type::Context => "ctx".to_string(),
         Type::System => "s".into(),
-        ty if *ty == ORDERING => "ctx.n().cmp(&2)".into(),
+        Type::Ordering => "ctx.n().cmp(&2)".into(),
         Type::HeardOf => "ho".into(),
         Type::Mailbox(_) => "mailbox".into(),
         Type::Iter(_) if matches!(row.name, "contains" | "is_empty") => "(0..2u64)".into(),
@@ -244,7 +241,7 @@ fn sample(row: &Signature) -> String {
     let argument = |parameter: &Parameter| match parameter {
         Parameter::Arg(ty) => value(ty),
         Parameter::Array(ty) => format!("[{}]", value(ty)),
-        Parameter::Closure([_, _], ORDERING) => "|a, b| b.cmp(a)".into(),
+        Parameter::Closure([_, _], Type::Ordering) => "|a, b| b.cmp(a)".into(),
         Parameter::Closure(inputs, result) => {
             let inputs = if row.bounds.contains(&Bound::Known(Type::A)) {
                 "_: &u64".into()
@@ -261,6 +258,11 @@ fn sample(row: &Signature) -> String {
         Type::Unit
         | Type::Mailbox(_)
         | Type::Unsigned(_)
+        | Type::U64
+        | Type::U128
+        | Type::Duration
+        | Type::Ordering
+        | Type::Result(..)
         | Type::Ref(Type::State | Type::Parameters)
         | Type::Opt(Type::Ref(Type::Request)) => {
             format!("let _ = {call};")

@@ -41,6 +41,7 @@ pub fn without_claims_for_rows(machine: &Interpreted) -> Algorithm {
         let rule = || Rule::of(program, std::iter::once(&program.typed().specs[k]));
         let needs_rows = match spec.kind {
             SpecKind::Safety => rule().is_ok_and(|rule| !rule.is_local() || rule.reads_state),
+            SpecKind::Sometimes => false,
             _ => spec.speaks == Speaks::Step && !judge.steps(vec![k]).are_local,
         };
         if needs_rows {

@@ -303,7 +303,7 @@ fn search_batch<'a>(
 
 /// Answers the `#[sometimes]` functions that no level has reached, and returns their names.
 fn add_sampled_witnesses(schedule: &Schedule<'_>, requirements: &mut [Requirement]) -> Vec<String> {
-    let marked = requirements.iter_mut().filter(|it| it.kind == SpecKind::Helper);
+    let marked = requirements.iter_mut().filter(|it| it.kind == SpecKind::Sometimes);
     let mut names = vec![];
     for (requirement, (spec, _)) in marked.zip(schedule.batch.machine.algorithm().sometimes()) {
         if let Some(run) = schedule.sampler.witnesses.get(&spec)

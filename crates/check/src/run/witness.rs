@@ -43,7 +43,7 @@ impl Batch<'_> {
         let limited = Batch { signals, ..*self };
 
         let marked =
-            requirements.iter_mut().filter(|requirement| requirement.kind == SpecKind::Helper);
+            requirements.iter_mut().filter(|requirement| requirement.kind == SpecKind::Sometimes);
         let mut notes = vec![];
         for (requirement, (spec, _)) in marked.zip(self.machine.algorithm().sometimes()) {
             match sightings.0.get(&spec).map(|sighting| limited.witness(spec, sighting)) {

@@ -15,9 +15,8 @@ pub(crate) fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assess
     let one = |requirement: &Requirement| {
         let Requirement { name, kind, status, .. } = requirement;
         let reason = requirement.explanation();
-        let mut out =
-            json!({ "name": name, "mark": mark(kind), "verdict": status.word(), "reason": reason });
-        if *kind == SpecKind::Helper {
+        let mut out = json!({ "name": name, "mark": kind.mark(), "verdict": status.word(), "reason": reason });
+        if *kind == SpecKind::Sometimes {
             out["witness"] = requirement.witness.as_ref().map_or(Value::Null, run_json);
         }
         if let Some(run) = &requirement.stall {
@@ -43,21 +42,4 @@ pub(crate) fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assess
             .as_ref()
             .map(|incomplete| json!({ "n": incomplete.n, "reason": stopped(incomplete) }))
     );
-}
-
-/// The name of the attribute.
-fn mark(kind: &SpecKind) -> &'static str {
-    match kind {
-        SpecKind::Initial => "initial",
-        SpecKind::Resilience => "resilience",
-        SpecKind::Safety => "safety",
-        SpecKind::Property => "property",
-        SpecKind::Lemma { .. } => "lemma",
-        SpecKind::Invariant(_) => "invariant",
-        SpecKind::Liveness { .. } => "liveness",
-        SpecKind::Progress { .. } => "progress",
-        SpecKind::Termination => "termination",
-        // Other helpers are no requirements.
-        SpecKind::Helper => "sometimes",
-    }
 }

@@ -13,7 +13,7 @@ use crate::prove::components::contracts;
 use crate::prove::cross_check;
 use heardof_check::mutants::Mutant;
 use heardof_core::ir::Algorithm;
-use heardof_core::ir::components::Component;
+use heardof_core::ir::components::standalone;
 use heardof_prove::canonical;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::crosscheck::Disagreement;
@@ -88,8 +88,8 @@ impl<'a> Prover<'a> {
         let proved = proofs.iter().filter(|p| matches!(p.verdict, Verdict::Proved(_))).count();
 
         let mut prover = Prover { settings, known: Mutex::new(known), open_component: None };
-        for component in Component::contracted(original) {
-            let inner = component.standalone(original).expect("assembly has checked its types");
+        for component in original.contracted_components() {
+            let inner = standalone(component, original).expect("assembly has checked its types");
             if Prover::new(&inner, settings)?.0.mutant(&inner)? != Proved::InFull {
                 prover.open_component = Some(format!("the component `{}`", component.name));
             }

@@ -35,8 +35,12 @@ pub(crate) fn contracted(
 ) -> Result<Option<Entry>, Failure> {
     let for_prover = || {
         let general = entry.generalized();
-        let entry = general.as_ref().unwrap_or(entry);
-        Ok(Some(entry.extended(contracts(entry.machine.algorithm())?)))
+        let base = general.as_ref().unwrap_or(entry);
+        let result = base.extended(contracts(base.machine.algorithm())?);
+
+        // Contracts only add claims, and the checker has no other form of the adversary's choices.
+        let is_rewritten = general.is_some() || calls::needs_assertions(entry.machine.algorithm());
+        Ok(Some(if is_rewritten { result.rewritten_from(entry) } else { result }))
     };
     if adversary::needs_extension(entry.machine.algorithm()) {
         super::adversary::compare_compiled(registry, entry)?;

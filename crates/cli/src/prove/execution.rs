@@ -1,6 +1,9 @@
 //! Lets an execution veto a proof, and reports it as text and as JSON.
 //!
 //! The checker runs the flat algorithm, and shares neither formulas nor conditions with the prover.
+//! If the prover has rewritten the rounds, the checker runs both forms, and the report counts the
+//! runs of the written one.
+//!
 //! Example: `execution: no violation in a search (n = 1, 2, 3) and 4 runs of up to 300 rounds`.
 
 use crate::Verdict;
@@ -28,37 +31,55 @@ const MAX_WORK: Duration = Duration::from_secs(1);
 /// The clock only guards against functions that take very long.
 const MIN_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// `None` if it gave no result in time.
-pub(crate) struct Execution(Option<Tried>);
+pub(crate) struct Execution {
+    /// `None` if it gave no result in time.
+    tried: Option<Tried>,
+    /// If the result is not of the entry but of the written algorithm: the command that checks that.
+    check_command: Option<String>,
+}
 
 impl Execution {
-    /// Executes the entry from which `problem` was derived.
+    /// Executes the entry from which `problem` was derived, and then the algorithm as it is written.
     pub(crate) fn of(entry: &Entry, problem: &Problem, timeout: Duration) -> Execution {
+        // The proofs of the entry and of its object cover no larger numbers.
+        let objects = entry.components().iter().filter(|part| part.is_object());
+        let bits = objects.chain([entry]).filter_map(|it| Growth::of(&it.program()).sizes().inputs);
         let conditions = u32::try_from(problem.conditions.len()).unwrap_or(u32::MAX);
         let trial = Trial {
             budget: WORK_PER_CONDITION.saturating_mul(conditions).clamp(MIN_WORK, MAX_WORK),
             parameters: entry.fixed().to_vec(),
-            // The proof covers no larger ones.
-            input_bits: Growth::of(&entry.program()).sizes().inputs.unwrap_or(u64::BITS),
+            input_bits: bits.min().unwrap_or(u64::BITS),
         };
 
-        let machine = Interpreted::new(with_claimed_contracts(entry.machine.algorithm()));
         let timeout = timeout.max(MIN_TIMEOUT);
-        let _stage = stage(&entry.name, "executing the algorithm", timeout);
-        let worker = detach(move || trial.run(&machine));
-        Execution(worker.recv_timeout(timeout).ok())
+        let run = |algorithm| {
+            let _stage = stage(&entry.name, "executing the algorithm", timeout);
+            let (trial, machine) = (trial.clone(), Interpreted::new(algorithm));
+            detach(move || trial.run(&machine)).recv_timeout(timeout).ok()
+        };
+
+        let tried = run(with_claimed_contracts(entry.machine.algorithm()));
+        let of_entry = Execution { tried, check_command: None };
+        match entry.written() {
+            Some(written) if of_entry.verdict() == Verdict::Holds => Execution {
+                tried: run(written.clone()),
+                check_command: Some(format!("{} check {}", program(), entry.argument())),
+            },
+            _ => of_entry,
+        }
     }
 
-    /// The runs that fail, each with a command that shows it again.
+    /// The runs of the entry that fail, each with a command that shows it again.
     pub(crate) fn runs(&self, entry: &Entry) -> Vec<(Violation, String)> {
         let command = format!("{} prove {}", program(), entry.argument());
-        let violations = self.0.iter().flat_map(|tried| &tried.violations);
+        let of_entry = self.tried.iter().filter(|_| self.check_command.is_none());
+        let violations = of_entry.flat_map(|tried| &tried.violations);
         violations.map(|violation| (violation.clone(), command.clone())).collect()
     }
 
     /// The best verdict that remains possible.
     pub(crate) fn verdict(&self) -> Verdict {
-        match &self.0 {
+        match &self.tried {
             Some(tried) if !tried.violations.is_empty() => Verdict::Violated,
             Some(tried) if !tried.has_deadlock && !tried.errors.iter().any(is_panic) => {
                 Verdict::Holds
@@ -78,10 +99,19 @@ impl Execution {
 
     /// The line of the report.
     pub(crate) fn text(&self) -> String {
-        let Some(Tried { violations, exhausted, long_runs, errors, has_deadlock }) = &self.0 else {
+        let Some(Tried { violations, exhausted, long_runs, errors, has_deadlock }) = &self.tried
+        else {
             return "execution: no result in time, so the algorithm is NOT PROVED; raise --timeout"
                 .into();
         };
+        if let (Some(Violation { kind, property, run, .. }), Some(command)) =
+            (violations.first(), &self.check_command)
+        {
+            return format!(
+                "execution: a run with n = {} FAILS ({kind} `{property}`), so the algorithm is NOT PROVED; see `{command}`",
+                run.n
+            );
+        }
         if !violations.is_empty() {
             return "execution: a run FAILS, so the algorithm is NOT PROVED".into();
         }
@@ -109,10 +139,10 @@ impl Execution {
 
     /// The field `execution` of `--json`.
     pub(crate) fn json(&self) -> Value {
-        let tried = self.0.clone().unwrap_or_default();
+        let tried = self.tried.clone().unwrap_or_default();
         json!({
             "verdict": self.verdict().word(),
-            "timed_out": self.0.is_none(),
+            "timed_out": self.tried.is_none(),
             "exhaustive_sizes": tried.exhausted,
             "long_runs": tried.long_runs,
             "errors": Vec::from_iter(tried.errors.iter().map(ToString::to_string)),

@@ -121,7 +121,7 @@ impl<'a> Recorder<'a> {
         let surroundings = heardof_reader::surroundings(&files, &load)
             .map_err(|error| Failure::usage(format!("--record: {}: {error}", entry.name)))?;
         let mut source = rewritten.unwrap_or(entry.machine.algorithm()).clone();
-        source.add_surroundings(surroundings);
+        source.surroundings.0.extend(surroundings);
         Ok(source)
     }
 

@@ -4,7 +4,8 @@
 //! `consensus_commit@consensus` for its component.
 
 use crate::Failure;
-use heardof_core::ir::components::Component;
+use heardof_core::ir::Component;
+use heardof_core::ir::components::standalone;
 use heardof_core::ir::{Algorithm, Function, Pos, SpecKind, SpecText, adversary, objects};
 use heardof_core::machine::Compiled;
 use heardof_core::typed::Typed;
@@ -48,6 +49,8 @@ pub(super) struct Derived {
     fixed: Vec<(String, Datum)>,
     /// The object of its origin, if it has [an unknown one](objects::split) instead.
     object: Option<Algorithm>,
+    /// The algorithm as it is written, if the prover takes one with other code in its rounds.
+    written: Option<Algorithm>,
 }
 
 /// What is known of an algorithm once its text is read. It reads as fields of [`Entry`].
@@ -122,6 +125,7 @@ impl Entry {
                 argument: format!("{}{options}", self.argument()),
                 fixed,
                 object: self.derived.as_ref().and_then(|derived| derived.object.clone()),
+                written: self.written().cloned(),
             }),
         }
     }
@@ -141,19 +145,31 @@ impl Entry {
         Some(entry)
     }
 
+    /// The same entry, whose rounds were rewritten from those of `origin`.
+    pub(crate) fn rewritten_from(mut self, origin: &Entry) -> Entry {
+        let written = origin.machine.algorithm();
+        self.derived.iter_mut().for_each(|derived| derived.written = Some(written.clone()));
+        self
+    }
+
+    /// The algorithm from which its rounds were rewritten, if they were.
+    pub(crate) fn written(&self) -> Option<&Algorithm> {
+        self.derived.as_ref()?.written.as_ref()
+    }
+
     /// The algorithms whose proofs its own needs. Each component is called `outer@field`. The object
     /// of a generic algorithm follows, as `outer@apply`.
     pub(crate) fn components(&self) -> &[Entry] {
         let outer = self.machine.algorithm();
         self.components.get_or_init(|| {
             let entry = |component: &Component| {
-                let algorithm = component.standalone(outer);
+                let algorithm = standalone(component, outer);
                 self.part(&component.field, &algorithm.expect("assembly has checked its types"))
             };
             let object = self.derived.as_ref().and_then(|derived| derived.object.clone());
             let object = object.or_else(|| Some(objects::split(outer)?.object));
             let object = object.map(|algorithm| self.part(OBJECT, &algorithm));
-            Component::contracted(outer).iter().map(entry).chain(object).collect()
+            outer.contracted_components().iter().map(entry).chain(object).collect()
         })
     }
 
@@ -175,6 +191,7 @@ impl Entry {
                 argument: format!("{argument}@{name}"),
                 fixed: vec![],
                 object: None,
+                written: None,
             }),
         }
     }

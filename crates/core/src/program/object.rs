@@ -11,7 +11,7 @@ use super::run::{Frame, Sight};
 use super::{AnyValue, Program};
 use crate::ir::Field;
 use crate::ir::adversary::{is_earlier_value, is_hidden};
-use crate::ir::local::REFUSES;
+use crate::ir::reserved::REFUSES;
 use crate::semantics::Stuck;
 use crate::typed::{Effects, Expr, Function, Node, Ty, Typed};
 use crate::{Datum, Sort};

@@ -5,7 +5,7 @@
 use super::subject::HeardIn;
 use super::*;
 use crate::heard_of::HeardOfData;
-use crate::ir::ascription::Ascription;
+use crate::ir::ascription::{self, Ascription};
 use crate::ir::sample::algorithm;
 use crate::ir::text::{parse_expr, parse_functions};
 use crate::ir::{Expr, Function, Speaks, SpecKind, SpecText};
@@ -492,7 +492,8 @@ fn a_system_can_be_chosen_at_run_time() {
 fn value_of_part(text: &str, word: &'static str) -> Result<Datum, Stuck> {
     let types = [("s", "System"), ("i", "Pid"), ("k", word)];
     let body = types.iter().fold(parse_expr(text).expect(text), |body, (name, written)| {
-        Expr::new(Ascription { variable: Some(name), written }.around(body))
+        let variable = ascription::Subject::Variable(name.to_string());
+        Expr::new(Ascription::Type(variable, written.to_string()).around(body))
     });
     let params = types.iter().map(|(name, _)| name.to_string()).collect();
     let mut algorithm = algorithm();

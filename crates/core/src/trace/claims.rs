@@ -76,7 +76,7 @@ pub(super) struct Claims<'a> {
 impl<'a> Claims<'a> {
     pub(super) fn new(algorithm: &Algorithm, budget: Budget<'a>, rounds: usize) -> Claims<'a> {
         // A node leaves the `#[sent]` fields empty.
-        let typed = algorithm.adversary().and_then(|_| Typed::new(algorithm).ok());
+        let typed = algorithm.adversary.as_ref().and_then(|_| Typed::new(algorithm).ok());
         let unjudged = typed.as_ref().map(about_histories).unwrap_or_default();
 
         let specs = algorithm.specs.iter().enumerate().filter(|(_, text)| {

@@ -76,8 +76,9 @@ pub fn role(spec: &SpecText) -> Option<Role> {
         SpecKind::Liveness { .. } | SpecKind::Progress { .. } | SpecKind::Termination => {
             Some(Role::Observation)
         }
-        SpecKind::Helper if spec.is_restart_limit() => Some(Role::Assumption),
-        SpecKind::Helper => spec.is_sometimes().then_some(Role::Observation),
+        SpecKind::RestartLimit => Some(Role::Assumption),
+        SpecKind::Sometimes => Some(Role::Observation),
+        SpecKind::Helper => None,
     }
 }
 
@@ -184,7 +185,7 @@ impl<'a> Point<'a> {
         let name = &spec.name;
         let finding = match (role(spec)?, value) {
             (Role::Observation, _) | (_, Ok(true)) => return None,
-            (Role::Assumption, Ok(false)) if spec.is_restart_limit() => Finding::new(
+            (Role::Assumption, Ok(false)) if spec.kind == SpecKind::RestartLimit => Finding::new(
                 Kind::Outside,
                 format!("the `#[restart_limit]` `{name}` excludes a restart in this round"),
             ),

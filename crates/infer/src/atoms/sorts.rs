@@ -40,7 +40,7 @@ pub(super) enum Keys {
 
 impl Sorts {
     pub(crate) fn of(typed: &Typed, keys: Keys) -> Sorts {
-        let parameters = typed.source.type_parameters();
+        let parameters = typed.source.generics.iter();
         let generics =
             parameters.map(|(_, bounds, sort)| (sort.clone(), bounds.contains("JoinSemilattice")));
         let mut sorts = Sorts {

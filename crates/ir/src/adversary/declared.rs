@@ -1,74 +1,14 @@
-//! What an algorithm declares about the adversary. [`Algorithm`] is frozen, so this is the text of
-//! an entry of `generics`, with a line for each fact:
+//! Collects what an algorithm declares about the adversary, and types the functions that only the
+//! tools call.
 //!
-//! ```text
-//! late
-//! sent Ask calls
-//! restarts crashes
-//! ```
+//! Example: `fn restart(&mut self, ctx)` becomes the helper `$process::restart`.
 
 use crate::components::import::state_parameter;
 use crate::components::substitution::template;
 use crate::sorts::{Ty, written};
 use heardof_model::declarations::Declarations;
-use heardof_model::ir::local::{ADVERSARY, RESTART};
-use heardof_model::ir::{Algorithm, Expr, Function, Sort};
-
-#[derive(Clone, Default, PartialEq)]
-pub(super) struct Declared {
-    /// Messages may arrive late.
-    pub(super) is_late: bool,
-    /// The most late messages in a run, for a bounded check.
-    pub(super) max_late: Option<u8>,
-    /// The algorithm has the function [`RESTART`].
-    pub(super) may_restart: bool,
-    /// The fields with `#[sent(..)]`, each behind the name of its round.
-    pub(super) histories: Vec<(String, String)>,
-    /// The fields with `#[restarts]`.
-    pub(super) counters: Vec<String>,
-}
-
-impl Declared {
-    pub(super) fn of(algorithm: &Algorithm) -> Declared {
-        let mut declared = Declared::default();
-        for line in algorithm.adversary().unwrap_or_default().lines() {
-            match Vec::from_iter(line.split(' '))[..] {
-                ["late"] => declared.is_late = true,
-                ["at-most", count] => declared.max_late = count.parse().ok(),
-                ["restart"] => declared.may_restart = true,
-                ["sent", round, field] => declared.histories.push((round.into(), field.into())),
-                ["restarts", field] => declared.counters.push(field.into()),
-                // `limit` only makes the entry exist.
-                _ => {}
-            }
-        }
-        declared
-    }
-
-    pub(super) fn store(&self, algorithm: &mut Algorithm) {
-        let mut lines = vec![];
-        lines.extend(self.is_late.then(|| "late".to_string()));
-        lines.extend(self.max_late.map(|count| format!("at-most {count}")));
-        lines.extend(self.may_restart.then(|| "restart".to_string()));
-        lines.extend(self.histories.iter().map(|(round, field)| format!("sent {round} {field}")));
-        lines.extend(self.counters.iter().map(|field| format!("restarts {field}")));
-        replace_entry(algorithm, &lines);
-    }
-
-    /// The field with the history of the round at `position`: the user's, or a hidden one.
-    pub(super) fn history(&self, algorithm: &Algorithm, position: usize) -> String {
-        let name = &algorithm.rounds[position].name;
-        let own = self.histories.iter().find(|(round, _)| round == name);
-        own.map_or_else(|| format!("$sent{position}"), |(_, field)| field.clone())
-    }
-}
-
-fn replace_entry(algorithm: &mut Algorithm, lines: &[String]) {
-    algorithm.generics.retain(|(name, ..)| name != ADVERSARY);
-    if !lines.is_empty() {
-        algorithm.generics.push((ADVERSARY.into(), lines.join("\n"), Sort::Unit));
-    }
-}
+use heardof_model::ir::reserved::RESTART;
+use heardof_model::ir::{Adversary, Algorithm, Expr, Function};
 
 /// Records what `impl Process`, the marks of the state and the specification declare. Returns
 /// `restart` as a helper.
@@ -78,13 +18,12 @@ pub(crate) fn declare(
     restart: Option<Function>,
     declarations: &Declarations,
 ) -> Option<Function> {
-    let mut lines = vec![];
-    lines.extend(is_late.then(|| "late".to_string()));
-    lines.extend(restart.as_ref().map(|_| "restart".to_string()));
-    lines.extend(algorithm.restart_limits().next().map(|_| "limit".to_string()));
-    let marks = declarations.filled_fields(&algorithm.type_name);
-    lines.extend(marks.map(|(field, mark)| format!("{mark} {field}")));
-    replace_entry(algorithm, &lines);
+    let fields = declarations.filled_fields(&algorithm.type_name);
+    let adversary = Adversary { is_late, may_restart: restart.is_some(), ..fields };
+    // A limit without `restart` is an error, which the extension reports.
+    let is_declared =
+        adversary != Adversary::default() || algorithm.restart_limits().next().is_some();
+    algorithm.adversary = is_declared.then_some(adversary);
 
     // Nothing calls it yet, so it states its own types.
     let mut restart = restart?;
@@ -94,7 +33,7 @@ pub(crate) fn declare(
         let ty = written(&Ty::of(&algorithm.state));
         let text = format!(
             "(ascribe-variable 0 \"{ty}\" (ascribe-variable 1 \"Context\" \
-             (call $mut #0 (block #1 (unit)))))"
+             (changing #0 (block #1 (unit)))))"
         );
         let at = body.at;
         *body = template(&text, &[&state, body]);

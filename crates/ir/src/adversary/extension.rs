@@ -3,8 +3,7 @@
 //! Example: the request `{ request: None, restart: true, late: ({p1: 3}, {}), .. }` makes a process
 //! send p1 its old message 3 in the first round of a phase, and restart after that round.
 
-use super::declared::Declared;
-use heardof_model::ir::{Algorithm, Function};
+use heardof_model::ir::{Adversary, Algorithm, Function};
 use heardof_model::{Datum, Pid, Sort};
 use std::collections::BTreeMap;
 
@@ -52,7 +51,7 @@ impl Extension {
     /// `None` unless `algorithm` is extended.
     pub fn of(algorithm: &Algorithm) -> Option<Extension> {
         let Sort::Struct(CHOICES, parts) = &algorithm.request else { return None };
-        let declared = Declared::of(algorithm);
+        let declared = Adversary::of(algorithm);
         let late_rounds = 0..if declared.is_late { algorithm.rounds.len() } else { 0 };
 
         Some(Extension {
@@ -209,7 +208,11 @@ impl Choices {
 }
 
 /// The sort of the requests of the extension of `algorithm`.
-pub(super) fn choices_sort(algorithm: &Algorithm, declared: &Declared, has_requests: bool) -> Sort {
+pub(super) fn choices_sort(
+    algorithm: &Algorithm,
+    declared: &Adversary,
+    has_requests: bool,
+) -> Sort {
     // The last part makes it a tuple of at least two.
     let by_receiver = |message: &Sort| Sort::Map(Box::new(Sort::Pid), Box::new(message.clone()));
     let maps = algorithm.rounds.iter().map(|round| by_receiver(&round.message)).chain([Sort::Unit]);

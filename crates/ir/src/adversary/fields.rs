@@ -3,20 +3,20 @@
 //! Example: `*p = Self { lost: true, ..p.clone() }` changes the ghost field `lost`, and
 //! `*p = Self { lost: p.lost, ..Self::default() }` does not.
 
-use super::declared::Declared;
 use super::extension::RESTARTED;
 use crate::sorts::Ty;
 use crate::typed::{
     Builtin, ConsumerOp, Effects, Expr, Function, Member, Node, OptionOp, Pattern, SystemOp, Typed,
     names_field,
 };
-use heardof_model::ir::local::RESTART;
+use heardof_model::ir::Adversary;
+use heardof_model::ir::reserved::RESTART;
 
 /// The limits of an extended algorithm that depend only on who restarts, as indices of `specs`.
 /// They read no fields but `#[restarts]` counters that no round changes, so they can be judged
 /// before a step.
 pub fn counting_limits(typed: &Typed) -> Vec<usize> {
-    let mut counters = Declared::of(&typed.source).counters;
+    let mut counters = Adversary::of(&typed.source).counters;
     counters.retain(|counter| {
         let mut updates = typed.rounds.iter().map(|round| &round.update);
         updates.all(|update| count_writes(typed, update, counter) == GENERATED_WRITES)

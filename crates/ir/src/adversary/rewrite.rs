@@ -10,7 +10,7 @@
 //!
 //! Certificates of extended algorithms depend on these texts.
 
-use super::declared::{Declared, uncalled};
+use super::declared::uncalled;
 use super::extension::{self, DELAYED, RESTARTED};
 use super::fields::mentions_field;
 use super::steps::{Watchers, was};
@@ -21,10 +21,11 @@ use crate::components::substitution::template;
 use crate::sorts::{self, SortError, Ty};
 use crate::typed::{self, Constructor, ContextOp, Effects, Node, Resolution, Typed};
 use heardof_model::datum::interned;
-use heardof_model::ir::local::{COMPONENT, RESTART};
+use heardof_model::ir::reserved::RESTART;
 use heardof_model::ir::text::parse_expr;
 use heardof_model::ir::{
-    Algorithm, EVENTUALLY_ALWAYS, Expr, ExprNode, Field, Function, Sort, Speaks, SpecKind, SpecText,
+    Adversary, Algorithm, EVENTUALLY_ALWAYS, Expr, ExprNode, Field, Function, Sort, Speaks,
+    SpecKind, SpecText,
 };
 
 /// A field that only generated code changes. It differs from the field of a node, so neither a round
@@ -39,21 +40,21 @@ struct Filled {
 
 struct Rewriter<'a> {
     typed: &'a Typed,
-    declared: Declared,
+    declared: Adversary,
     filled: Vec<Filled>,
     watchers: Watchers,
 }
 
 pub(super) fn extended(
     typed: &Typed,
-    declared: Declared,
+    declared: Adversary,
     watchers: Watchers,
 ) -> Result<Algorithm, SortError> {
     let filled = filled_fields(&typed.source, &declared, &watchers);
     let rewriter = Rewriter { typed, declared, filled, watchers };
 
     let mut algorithm = typed.source.clone();
-    algorithm.generics.retain(|(name, ..)| name != COMPONENT);
+    algorithm.components.clear();
     if rewriter.declared.is_late {
         add_current_messages(&mut algorithm, &typed.source)?;
     }
@@ -67,16 +68,16 @@ pub(super) fn extended(
     limit_only_restarts(&mut algorithm);
     add_calm_predicate(&mut algorithm);
 
-    sorts::infer_derived(&mut algorithm, &typed.source)?;
+    sorts::infer_derived(&mut algorithm, &[&typed.source])?;
     if !rewriter.watchers.is_empty() {
         algorithm = rewriter.watchers.split(&algorithm)?;
-        sorts::infer_derived(&mut algorithm, &typed.source)?;
+        sorts::infer_derived(&mut algorithm, &[&typed.source])?;
     }
     Typed::new(&algorithm)?;
     Ok(algorithm)
 }
 
-fn filled_fields(algorithm: &Algorithm, declared: &Declared, watchers: &Watchers) -> Vec<Filled> {
+fn filled_fields(algorithm: &Algorithm, declared: &Adversary, watchers: &Watchers) -> Vec<Filled> {
     let mut filled = vec![];
     let mut add = |name: String, sort, initial| filled.push(Filled { name, sort, initial });
 
@@ -219,7 +220,7 @@ impl Rewriter<'_> {
         let mut text = save(&p, &saved);
         if let Some(history) = &history {
             text += &format!(
-                "(call $for (call $iter-set (method processes {ctx})) (lam ($q) \
+                "(for (call $iter-set (method processes {ctx})) (lam ($q) \
                  (if (letc (pv Some ((0 $m))) (call {} {p} {ctx} $q)) \
                  (method insert $saved.{history} (tuple $q $m)) (unit))))",
                 current(k)
@@ -317,7 +318,7 @@ fn wrap(function: &mut Function, text: &str) {
 
 /// Makes each limit true unless a process has just restarted. So it excludes no run of a node.
 fn limit_only_restarts(algorithm: &mut Algorithm) {
-    for spec in algorithm.specs.iter_mut().filter(|spec| spec.is_restart_limit()) {
+    for spec in algorithm.specs.iter_mut().filter(|spec| spec.kind == SpecKind::RestartLimit) {
         let params = &mut spec.function.params;
         if params[0] == "_" {
             params[0] = "$system".into();

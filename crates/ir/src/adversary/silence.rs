@@ -6,7 +6,6 @@
 use super::declared::uncalled;
 use crate::components::substitution::template;
 use crate::sorts::{self, SortError, Ty};
-use heardof_model::ir::local::COMPONENT;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function};
 
 const HALTED: &str = "$calls::halted";
@@ -23,13 +22,13 @@ pub(super) fn is_needed(algorithm: &Algorithm) -> bool {
 pub(super) fn added(algorithm: &Algorithm) -> Result<Algorithm, SortError> {
     let mut result = algorithm.clone();
     let Some(halted) = algorithm.halted.clone() else { return Ok(result) };
-    result.generics.retain(|(name, ..)| name != COMPONENT);
+    result.components.clear();
     result.functions.push(uncalled(halted, HALTED.into(), &[Ty::of(&algorithm.state)], &Ty::Bool));
 
     for spec in result.specs.iter_mut().filter(|spec| algorithm.is_of_object(spec)) {
         guard_answers(&mut spec.function, &format!("(call {HALTED} #1)"));
     }
-    sorts::infer_derived(&mut result, algorithm)?;
+    sorts::infer_derived(&mut result, &[algorithm])?;
     Ok(result)
 }
 

@@ -10,7 +10,7 @@
 //! A property that reads no field which a restart can change stays as it is, and so do its
 //! conditions. A `#[sometimes]` needs only one of the two steps.
 
-use super::declared::{Declared, uncalled};
+use super::declared::uncalled;
 use super::fields::{Restart, mentions_field, uses_whole_state};
 use super::silence::guard_answers;
 use crate::components::substitution::template;
@@ -18,9 +18,9 @@ use crate::components::{error_at, function};
 use crate::sorts::{SortError, Ty, callable, written};
 use crate::typed::{self, Builtin, Resolution, Typed};
 use heardof_model::Datum;
-use heardof_model::ir::ascription::Ascription;
+use heardof_model::ir::ascription::{Ascription, Subject};
 use heardof_model::ir::{
-    Algorithm, Expr, ExprNode, Function, Pat, Pos, Speaks, SpecKind, SpecText,
+    Adversary, Algorithm, Expr, ExprNode, Function, Pat, Pos, Speaks, SpecKind, SpecText,
 };
 use std::collections::BTreeMap;
 
@@ -86,7 +86,7 @@ pub(super) struct Watchers {
 }
 
 impl Watchers {
-    pub(super) fn of(typed: &Typed, declared: &Declared) -> Watchers {
+    pub(super) fn of(typed: &Typed, declared: &Adversary) -> Watchers {
         let Some(restart) = Restart::of(typed) else { return Watchers::default() };
         let is_counter = |name: &str| declared.counters.iter().any(|counter| counter == name);
         let mut changed = typed.source.fields.clone();
@@ -142,7 +142,7 @@ impl Watchers {
             if extended.linearizable() != Some(*k) {
                 let restart = format!("(call {} new new)", copier.of_spec(spec, Step::Restart)?);
                 let stays = unchanged(fields);
-                body = match spec.is_sometimes() {
+                body = match spec.kind == SpecKind::Sometimes {
                     true => format!("(op || {body} (op && (not {stays}) {restart}))"),
                     false => format!("(op && {body} (op || {stays} {restart}))"),
                 };
@@ -179,7 +179,7 @@ impl Watchers {
 }
 
 fn is_of_steps(spec: &SpecText) -> bool {
-    spec.speaks == Speaks::Step && (spec.kind == SpecKind::Property || spec.is_sometimes())
+    spec.speaks == Speaks::Step && matches!(spec.kind, SpecKind::Property | SpecKind::Sometimes)
 }
 
 /// The text of the condition that no restart has changed one of these fields.
@@ -275,14 +275,12 @@ impl Copier<'_> {
 
         // The types of the original may depend on other callers.
         let types = function.params.iter().map(|name| self.resolution.bound(name));
-        let positions = (0..).map(|position: usize| Some(position.to_string()));
-        for (variable, ty) in
-            [(None, self.resolution.ty(original))].into_iter().chain(positions.zip(types))
+        let positions = (0..).map(Subject::Parameter);
+        for (subject, ty) in
+            [(Subject::Value, self.resolution.ty(original))].into_iter().chain(positions.zip(types))
         {
             if let Some(ty) = ty {
-                let ascription =
-                    Ascription { variable: variable.as_deref(), written: &written(ty) };
-                body.node = ascription.around(body.clone());
+                body.node = Ascription::Type(subject, written(ty)).around(body.clone());
             }
         }
         self.copies.push(Function {
@@ -329,7 +327,7 @@ impl Copier<'_> {
             }
             // No operation of a system reads its present states, except through a closure.
             _ if matches!(self.resolution.builtin(original), Some(Builtin::System(_)))
-                || Ascription::of(&original.node).is_some() => {}
+                || original.is_ascription() => {}
             // Any other use of a system, such as an assignment, could separate it from its view.
             _ if original.children().into_iter().any(is_system) => return Err(original.at),
             _ => {}

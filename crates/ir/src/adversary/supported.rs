@@ -2,19 +2,18 @@
 //!
 //! Example: `old[i] == new[i]` would also compare the hidden history of messages.
 
-use super::declared::Declared;
 use super::fields::{Restart, mentions_field, uses_whole_state};
 use super::steps::Watchers;
 use crate::components::error_at;
 use crate::sorts::{SortError, Ty};
 use crate::typed::{Constructor, Effects, Expr, Function, Node, Typed};
-use heardof_model::ir::local::RESTART;
-use heardof_model::ir::{self, Algorithm, Sort, SpecKind};
+use heardof_model::ir::reserved::RESTART;
+use heardof_model::ir::{self, Adversary, Algorithm, Sort, SpecKind};
 
 /// Fails at the first unsupported combination.
 pub(super) fn check(
     typed: &Typed,
-    declared: &Declared,
+    declared: &Adversary,
     watchers: &Watchers,
 ) -> Result<(), SortError> {
     let algorithm = &typed.source;
@@ -37,7 +36,7 @@ pub(super) fn check(
     kept_ghosts(typed)
 }
 
-fn marks(algorithm: &Algorithm, declared: &Declared) -> Result<(), String> {
+fn marks(algorithm: &Algorithm, declared: &Adversary) -> Result<(), String> {
     let sort_of = |name: &str| algorithm.fields.iter().find(|f| f.name == name).map(|f| &f.sort);
 
     for (k, (name, field)) in declared.histories.iter().enumerate() {
@@ -81,7 +80,7 @@ pub(super) fn history_sort(message: &Sort) -> Sort {
     Sort::Set(Box::new(Sort::Tuple(vec![Sort::Pid, message.clone()])))
 }
 
-fn fault_model(typed: &Typed, declared: &Declared) -> Result<(), SortError> {
+fn fault_model(typed: &Typed, declared: &Adversary) -> Result<(), SortError> {
     let algorithm = &typed.source;
 
     // A bounded check names what it leaves out, but a proof must leave out nothing.
@@ -195,12 +194,12 @@ fn claims_and_assumptions(typed: &Typed) -> impl Iterator<Item = &Function> {
         matches!(kind, SpecKind::Invariant(_) | SpecKind::Lemma { .. } | SpecKind::Progress { .. })
     };
     specs
-        .filter(move |(spec, text)| !is_argument(&spec.kind) && !text.is_callable())
+        .filter(move |(spec, text)| !is_argument(&spec.kind) && text.kind != SpecKind::Helper)
         .map(|(spec, _)| &spec.function)
 }
 
 /// A node leaves the histories empty, so neither its rounds nor the claims about it may use them.
-fn unread_histories(typed: &Typed, declared: &Declared) -> Result<(), SortError> {
+fn unread_histories(typed: &Typed, declared: &Adversary) -> Result<(), SortError> {
     for (_, field) in &declared.histories {
         let mentions = |e: &Expr| mentions_field(typed, e, &|name| name == field);
         let message = format!(

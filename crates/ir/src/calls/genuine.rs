@@ -3,7 +3,6 @@
 //! Example: a user copies `AtomicObject` into a file, and deletes a conjunct. The properties still
 //! have their names, but no longer imply `linearizable`.
 
-use heardof_model::ir::ascription::Ascription;
 use heardof_model::ir::text::print_function;
 use heardof_model::ir::{Algorithm, ExprNode, Function, Pos};
 use heardof_model::value::digest_bytes;
@@ -28,10 +27,8 @@ pub fn digest(algorithm: &Algorithm) -> u64 {
 fn untyped(function: &Function) -> String {
     let mut function = function.clone();
     if let Ok(body) = &mut function.body {
+        body.remove_ascriptions(&|_| true);
         body.walk_mut(&mut |e| {
-            while let Some((_, inner)) = Ascription::of(&e.node) {
-                *e = inner.clone();
-            }
             if let ExprNode::Lambda(closure) = &mut e.node {
                 closure.params.iter_mut().for_each(|(_, written)| *written = None);
             }

@@ -6,7 +6,7 @@
 use crate::adversary::uncalled;
 use crate::components::function;
 use crate::sorts::Ty;
-use heardof_model::ir::local::REFUSES;
+use heardof_model::ir::reserved::REFUSES;
 use heardof_model::ir::{Algorithm, ExprNode, Function};
 
 #[derive(Clone, Copy, PartialEq, Eq)]

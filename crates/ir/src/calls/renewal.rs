@@ -92,7 +92,7 @@ pub(super) fn asserted(written: &Algorithm) -> Result<Algorithm, SortError> {
     result.functions.extend(given.functions);
     result.functions.extend(withheld.functions);
 
-    sorts::infer_derived(&mut result, written)?;
+    sorts::infer_derived(&mut result, &[written])?;
     Ok(result)
 }
 

@@ -5,7 +5,7 @@
 //! the component is reused. Otherwise the components are flattened.
 
 use crate::adversary::needs_extension;
-use crate::components::Component;
+use crate::components::is_read_by;
 use crate::sorts::SortError;
 use crate::typed::{self, Typed};
 use heardof_model::ir::{Algorithm, Expr, Function};
@@ -26,12 +26,12 @@ pub(super) fn keeps_components(algorithm: &Algorithm) -> Result<bool, SortError>
     }
 
     let typed = Typed::new(algorithm)?;
-    for component in Component::all(algorithm) {
+    for component in &algorithm.components {
         let shares_requests = !component.has_own_requests(algorithm)
             && Typed::new(&component.algorithm)?.reads_requests();
         if shares_requests
             || algorithm.function(&component.member("update")).is_none()
-            || component.is_read_by(&typed, &["pending", "answer"])
+            || is_read_by(component, &typed, &["pending", "answer"])
         {
             return Ok(false);
         }
@@ -42,7 +42,7 @@ pub(super) fn keeps_components(algorithm: &Algorithm) -> Result<bool, SortError>
 impl Site {
     /// Those of an algorithm whose components all satisfy [`keeps_components`].
     pub(super) fn all(algorithm: &Algorithm) -> Vec<Site> {
-        let components = Component::all(algorithm);
+        let components = &algorithm.components;
         let is_own = |k: &usize| components.iter().all(|component| !component.rounds.contains(k));
         let rounds = (0..algorithm.rounds.len()).filter(is_own).map(Site::Round);
         rounds

@@ -5,10 +5,10 @@
 
 use super::import::{Embedding, Importer, Mode};
 use super::substitution::template;
-use super::{Component, error_at, function, generic};
+use super::{error_at, function, generic, texts};
 use crate::sorts::{self, SortError, spec_parameters};
 use crate::typed::{Effects, Ty, Typed};
-use heardof_model::ir::{Algorithm, Function, Speaks, SpecKind, SpecText};
+use heardof_model::ir::{Algorithm, Component, Function, Speaks, SpecKind, SpecText};
 
 /// The functions that [`with_contracts`] has added for one component, as indices of `specs`.
 #[derive(Clone, Debug)]
@@ -41,9 +41,9 @@ pub struct Clause {
 impl Contract {
     /// The contracts of an algorithm. There are none unless it comes from [`with_contracts`].
     pub fn all(outer: &Algorithm) -> Vec<Contract> {
-        let contract = |component: Component| {
+        let contract = |component: &Component| {
             let find = |id: &str| {
-                let name = clause_name(&component, id);
+                let name = clause_name(component, id);
                 outer.specs.iter().position(|spec| spec.function.name == name)
             };
             let clause = |(index, original): (usize, &SpecText)| {
@@ -56,10 +56,10 @@ impl Contract {
                 inputs: find("inputs")?,
                 coordinator: find("coordinator"),
                 clauses: component.algorithm.specs.iter().enumerate().filter_map(clause).collect(),
-                component,
+                component: component.clone(),
             })
         };
-        Component::all(outer).into_iter().filter_map(contract).collect()
+        outer.components.iter().filter_map(contract).collect()
     }
 
     /// The helper that gives the component's fault model, unless that is benign.
@@ -69,13 +69,13 @@ impl Contract {
 }
 
 /// The algorithm with the contracts of its components. The prover then assumes their claims, so
-/// **the caller must also prove [`Component::standalone`] of each**.
+/// **the caller must also prove [`standalone`] of each**.
 ///
 /// # Errors
 /// If the outer algorithm cannot state an assumption of a component.
 pub fn with_contracts(outer: &Algorithm) -> Result<Algorithm, SortError> {
     let mut extended = outer.clone();
-    for component in &Component::contracted(outer) {
+    for component in outer.contracted_components() {
         let embedding = Embedding { outer, component, phase_length: outer.rounds.len() };
         let importer = Importer::new(&component.algorithm, Some(embedding))?;
         let mut writer = Writer { embedding, importer, specs: vec![] };
@@ -88,7 +88,8 @@ pub fn with_contracts(outer: &Algorithm) -> Result<Algorithm, SortError> {
     }
 
     if extended.specs.len() > outer.specs.len() {
-        sorts::infer(&mut extended)?;
+        let inner = outer.components.iter().map(|component| &component.algorithm);
+        sorts::infer_derived(&mut extended, &Vec::from_iter(inner.chain([outer])))?;
         Typed::new(&extended)?;
     }
     Ok(extended)
@@ -132,41 +133,34 @@ enum Coordinators {
     Fixed,
 }
 
-impl Component {
-    /// The components whose contracts a proof of `outer` may use. Late messages and restarts of
-    /// `outer` also hit its components, whose proofs do not cover that.
-    pub fn contracted(outer: &Algorithm) -> Vec<Component> {
-        if outer.adversary().is_some() { vec![] } else { Component::all(outer) }
+/// The algorithm whose proof justifies the contract of a component.
+///
+/// # Errors
+/// If the component is ill-typed.
+pub fn standalone(component: &Component, outer: &Algorithm) -> Result<Algorithm, SortError> {
+    let mut algorithm = generic::with_numbers(component.algorithm.clone());
+    if coordinators(component, outer)? == Coordinators::Arbitrary {
+        let text = "(fn coordinator (phase n _) (method any_process phase n))";
+        algorithm.coordinator = Some(function(text));
     }
 
-    /// The algorithm whose proof justifies the contract.
-    ///
-    /// # Errors
-    /// If the stored algorithm is ill-typed.
-    pub fn standalone(&self, outer: &Algorithm) -> Result<Algorithm, SortError> {
-        let mut algorithm = generic::with_numbers(self.algorithm.clone());
-        if self.coordinators(outer)? == Coordinators::Arbitrary {
-            let text = "(fn coordinator (phase n _) (method any_process phase n))";
-            algorithm.coordinator = Some(function(text));
-        }
+    // The written `coordinator` may have decided the types of a helper.
+    sorts::infer_derived(&mut algorithm, &[&component.algorithm])?;
+    Ok(algorithm)
+}
 
-        sorts::infer(&mut algorithm)?;
-        Ok(algorithm)
-    }
+fn coordinators(component: &Component, outer: &Algorithm) -> Result<Coordinators, SortError> {
+    let inner = Typed::new(&component.algorithm)?;
+    let is_read = inner.all_functions().any(|f| f.effects().contains(Effects::COORDINATOR));
+    // The specification of a nested component is not among these functions.
+    let may_be_read = is_read || !component.algorithm.components.is_empty();
 
-    fn coordinators(&self, outer: &Algorithm) -> Result<Coordinators, SortError> {
-        let inner = Typed::new(&self.algorithm)?;
-        let is_read = inner.all_functions().any(|f| f.effects().contains(Effects::COORDINATOR));
-        // The specification of a nested component is not among these functions.
-        let may_be_read = is_read || !Component::all(&self.algorithm).is_empty();
-
-        Ok(match &inner.coordinator {
-            _ if !may_be_read => Coordinators::Same,
-            None if outer.coordinator.is_none() => Coordinators::Same,
-            Some(own) if !own.effects().contains(Effects::NUMBERING) => Coordinators::Fixed,
-            _ => Coordinators::Arbitrary,
-        })
-    }
+    Ok(match &inner.coordinator {
+        _ if !may_be_read => Coordinators::Same,
+        None if outer.coordinator.is_none() => Coordinators::Same,
+        Some(own) if !own.effects().contains(Effects::NUMBERING) => Coordinators::Fixed,
+        _ => Coordinators::Arbitrary,
+    })
 }
 
 fn clause_name(component: &Component, id: &str) -> String {
@@ -184,12 +178,12 @@ impl Writer<'_> {
     fn states(&mut self) -> Result<(), SortError> {
         let Embedding { outer, component, .. } = self.embedding;
         let Component { name, field, algorithm, .. } = component;
-        let key = component.key_argument();
+        let key = texts::key_argument(component);
         let input = |system: &str| format!("(call {name}::input (index {system} i) {key})");
 
         self.importer.import(&algorithm.init, &format!("{name}.start"), Mode::Initial)?;
         let first = format!("(call {name}.start {} s i {key})", input("s"));
-        let now = component.state_or("(index s i)", &first);
+        let now = texts::state_or(component, "(index s i)", &first);
         for (which, body) in [("first", &first), ("now", &now)] {
             let body = format!("(ascribe-variable s \"System\" {body})");
             self.add_helper(&format!("(fn {name}.{which} (s i {key}) {body})"));
@@ -213,7 +207,7 @@ impl Writer<'_> {
         self.add("started", "started", "", Speaks::State, &everywhere(&started));
 
         // The definedness of these clauses covers `keys`, `parameters` and `input`.
-        let parameters = component.parameters(outer, "(method parameters s)");
+        let parameters = texts::parameters(component, outer, "(method parameters s)");
         let computed = everywhere(&format!("(block (let _ {}) true)", input("s")));
         let body = self.for_all_keys(&format!("(block (let _ {parameters}) {computed})"));
         self.add("startable", "startable", "", Speaks::State, &body);
@@ -242,16 +236,17 @@ impl Writer<'_> {
             return Err(error_at(faults, message));
         }
         if let Some(faults) = &inner.faults {
-            let call = self.call(faults, "faults", &component.parameters(outer, "parameters"))?;
+            let call =
+                self.call(faults, "faults", &texts::parameters(component, outer, "parameters"))?;
             let ty = Ty::of(&outer.parameters);
             let body = format!("(ascribe-variable 0 \"{ty}\" {call})");
             self.add_helper(&format!("(fn {name}.faults (parameters) {body})"));
         }
 
         if let Some(coordinator) = &inner.coordinator
-            && component.coordinators(outer)? == Coordinators::Fixed
+            && coordinators(component, outer)? == Coordinators::Fixed
         {
-            let parameters = component.parameters(outer, "(method parameters s)");
+            let parameters = texts::parameters(component, outer, "(method parameters s)");
             let arguments = format!("(method phase s) (method n s) {parameters}");
             let own = self.call(coordinator, "coordinator", &arguments)?;
             let body = self.for_all_keys(&format!("(op == (method coordinator s) {own})"));
@@ -296,10 +291,12 @@ impl Writer<'_> {
                 SpecKind::Invariant(_)
                 | SpecKind::Lemma { .. }
                 | SpecKind::Progress { .. }
+                | SpecKind::Sometimes
+                | SpecKind::RestartLimit
                 | SpecKind::Helper => continue,
             }
 
-            let parameters = component.parameters(outer, "(method parameters s)");
+            let parameters = texts::parameters(component, outer, "(method parameters s)");
             let (speaks, arguments) = match spec.speaks {
                 Speaks::Size => (Speaks::State, format!("(method n s) {parameters}")),
                 Speaks::State => (Speaks::State, "s".into()),
@@ -329,7 +326,7 @@ impl Writer<'_> {
         let component = self.embedding.component;
         let name = format!("{}.original::{id}", component.name);
         self.importer.import(f, &name, Mode::Spec)?;
-        Ok(format!("(call {name} {arguments} {})", component.key_argument()))
+        Ok(format!("(call {name} {arguments} {})", texts::key_argument(component)))
     }
 
     fn keys(&self) -> String {

@@ -7,8 +7,6 @@ use super::import::{Importer, Mode};
 use super::substitution::template;
 use super::{function, rounds};
 use crate::sorts::SortError;
-use heardof_model::ir::ascription::Ascription;
-use heardof_model::ir::reserved::changing_body;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function};
 
 /// The functions of the `called` algorithms that `outer` calls, and their helpers.
@@ -56,7 +54,7 @@ pub(crate) fn imports(outer: &Algorithm, called: &[Algorithm]) -> Result<Vec<Fun
 /// body has lost the marks that they read.
 pub(crate) fn stub(function: &Function) -> Function {
     fn empty(e: &mut Expr) {
-        if Ascription::of(&e.node).is_some() || changing_body(&e.node).is_some() {
+        if matches!(e.node, ExprNode::Ascribe(..) | ExprNode::Changing(..)) {
             e.children_mut().pop().into_iter().for_each(empty);
         } else {
             *e = template("(call $panic)", &[]);

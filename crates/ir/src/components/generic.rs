@@ -4,23 +4,22 @@
 //! opaque type can only copy and compare its values. A finite run has finitely many, and numbering
 //! them in order gives a run of the instance with numbers.
 
-use super::Component;
 use crate::typed::{Bound, Expr, Node, Typed};
 use heardof_model::ir::{Algorithm, Sort};
 
 /// Replaces each structured type argument by `u64`, if the code treats that sort as opaque.
 pub(super) fn with_numbers(mut algorithm: Algorithm) -> Algorithm {
     // The type check would not see the specification of a nested component.
-    if !Component::all(&algorithm).is_empty() {
+    if !algorithm.components.is_empty() {
         return algorithm;
     }
 
-    for (_, bounds, sort) in Vec::from_iter(algorithm.type_parameters().cloned()) {
+    for (_, bounds, sort) in algorithm.generics.clone() {
         let is_structured = sort.any(&|part| *part != sort) || matches!(sort, Sort::Enum(..));
         let is_plain = bounds.split(" + ").all(|bound| ["Value", "Ord", "Copy"].contains(&bound));
         if is_structured && is_plain && is_opaque(&algorithm, &sort) {
             let mut numbered = replaced(&algorithm, &sort, &Sort::Word("u64"));
-            if crate::sorts::infer_derived(&mut numbered, &algorithm).is_ok() {
+            if crate::sorts::infer_derived(&mut numbered, &[&algorithm]).is_ok() {
                 algorithm = numbered;
             }
         }
@@ -45,18 +44,8 @@ fn is_opaque(algorithm: &Algorithm, sort: &Sort) -> bool {
 
 fn replaced(algorithm: &Algorithm, old: &Sort, new: &Sort) -> Algorithm {
     let mut result = algorithm.clone();
-    replace(sorts_of(&mut result), &[(old, new.clone())]);
+    replace(result.sorts_mut(), &[(old, new.clone())]);
     result
-}
-
-/// Every sort that an algorithm declares.
-pub(crate) fn sorts_of(algorithm: &mut Algorithm) -> Vec<&mut Sort> {
-    let Algorithm { generics, state, fields, parameters, request, input, rounds, .. } = algorithm;
-    let mut sorts = vec![state, parameters, request, input];
-    sorts.extend(generics.iter_mut().map(|(.., sort)| sort));
-    sorts.extend(fields.iter_mut().map(|field| &mut field.sort));
-    sorts.extend(rounds.iter_mut().map(|round| &mut round.message));
-    sorts
 }
 
 /// Replaces the outermost parts of these sorts that are the first of a pair by its second.

@@ -5,14 +5,14 @@
 //! types do not depend on which callers are copied.
 
 use super::substitution::{applied, rename, template};
-use super::{Component, error_at};
+use super::{error_at, texts};
 use crate::sorts::{SortError, Ty, callable, written};
 use crate::typed::{
     Builtin, ContextOp, Derived, FunctionOp, HeardOfOp, Resolution, StdFunction, StdOption,
     SystemOp,
 };
-use heardof_model::ir::ascription::Ascription;
-use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Pat};
+use heardof_model::ir::ascription::{Ascription, Subject};
+use heardof_model::ir::{Algorithm, Component, Expr, ExprNode, Function, Pat};
 
 /// The variable for the key of a copy.
 const KEY: &str = "$key";
@@ -96,14 +96,19 @@ impl<'a> Importer<'a> {
                 let state = state_parameter(&mut copy.params);
                 *body = match self.embedding {
                     Some(_) => template("(block #0 #1)", &[body, &state]),
-                    None => template("(call $mut #1 (block #0 (unit)))", &[body, &state]),
+                    None => template("(changing #1 (block #0 (unit)))", &[body, &state]),
                 };
             } else {
-                self.ascribe(body, None, self.resolution.ty(original), mode);
+                self.ascribe(body, Subject::Value, self.resolution.ty(original), mode);
             }
 
             for (position, param) in function.params.iter().enumerate() {
-                self.ascribe(body, Some(&position.to_string()), self.resolution.bound(param), mode);
+                self.ascribe(
+                    body,
+                    Subject::Parameter(position),
+                    self.resolution.bound(param),
+                    mode,
+                );
             }
         }
 
@@ -141,10 +146,9 @@ impl<'a> Importer<'a> {
         own.into_iter().chain(self.has_copies().then_some(KEY)).map(String::from).collect()
     }
 
-    fn ascribe(&self, e: &mut Expr, variable: Option<&str>, ty: Option<&Ty>, mode: Mode) {
+    fn ascribe(&self, e: &mut Expr, subject: Subject, ty: Option<&Ty>, mode: Mode) {
         if let Some(ty) = ty {
-            e.node =
-                Ascription { variable, written: &translated(&written(ty), mode) }.around(e.clone());
+            e.node = Ascription::Type(subject, translated(&written(ty), mode)).around(e.clone());
         }
     }
 
@@ -194,12 +198,8 @@ impl<'a> Importer<'a> {
     /// Replaces `Self` and type parameters, which mean something else in the outer algorithm.
     fn rename_types(&self, original: &Expr, copy: &mut Expr, mode: Mode) {
         let state = &self.source.type_name;
-        if let Some((ascription, inner)) = Ascription::of(&copy.node) {
-            let written = &translated(ascription.written, mode);
-            copy.node = Ascription { written, ..ascription }.around(inner.clone());
-        }
-
         match (&original.node, &mut copy.node) {
+            (_, ExprNode::Ascribe(Ascription::Type(_, text), _)) => *text = translated(text, mode),
             (_, ExprNode::Struct(name, ..)) if name == "Self" => name.clone_from(state),
             (_, ExprNode::Let(pattern, _) | ExprNode::LetCond(pattern, _)) => {
                 rename_self(pattern, state);
@@ -261,8 +261,9 @@ impl<'a> Importer<'a> {
         mode: Mode,
     ) -> Result<Option<String>, SortError> {
         let Embedding { outer, component, .. } = embedding;
-        let state =
-            |which| format!("(call {}.{which} #0 #1 {})", component.name, component.key_argument());
+        let state = |which| {
+            format!("(call {}.{which} #0 #1 {})", component.name, texts::key_argument(component))
+        };
 
         Ok(match (&e.node, self.resolution.builtin(e)) {
             (ExprNode::Index(of, _), _) if self.resolution.ty(of) == Some(&Ty::System) => {
@@ -279,7 +280,7 @@ impl<'a> Importer<'a> {
                 Builtin::Context(ContextOp::Parameters)
                 | Builtin::System(SystemOp::Parameters)
                 | Builtin::HeardOf(HeardOfOp::Parameters) => {
-                    Some(component.parameters(outer, "(method parameters #0)"))
+                    Some(texts::parameters(component, outer, "(method parameters #0)"))
                 }
                 Builtin::Context(ContextOp::Request) if self.passes_request(mode) => {
                     Some(OWN_REQUEST.into())

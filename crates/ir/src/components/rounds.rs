@@ -12,10 +12,10 @@
 
 use super::import::{Embedding, Importer, Mode, state_parameter};
 use super::substitution::template;
-use super::{Component, error_at, expand_marks, function, packing};
+use super::{error_at, expand_marks, function, suppliers, texts};
 use crate::sorts::{SortError, Ty, written};
 use crate::typed::{Effects, Typed};
-use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Round, Sort};
+use heardof_model::ir::{Algorithm, Component, Expr, ExprNode, Function, Round, Sort};
 
 /// The most rounds in a phase that a node runs.
 const MAX_ROUNDS: usize = 8;
@@ -158,7 +158,7 @@ pub(crate) fn flatten(outer: &mut Algorithm, components: &[Component]) -> Result
         outer.functions.append(&mut functions);
         // The earlier components are flat already, so this is the position of the placeholder.
         outer.rounds.splice(component.rounds.start..=component.rounds.start, rounds);
-        outer.generics.push(packing::pack(component));
+        outer.components.push(component.clone());
     }
 
     expand_marks(outer);
@@ -172,7 +172,7 @@ pub(super) fn go_ahead_if(condition: &str) -> String {
 /// Refuses an inherent function that would be taken for an optional one of the component.
 fn check_reserved(outer: &Algorithm, component: &Component) -> Result<(), SortError> {
     let placeholder = &outer.rounds[component.rounds.start].update.body;
-    for name in component.suppliers(outer).into_iter().chain([component.member("update")]) {
+    for name in suppliers(component, outer).into_iter().chain([component.member("update")]) {
         let is_call = |e: &Expr| matches!(&e.node, ExprNode::Call(called, _) if *called == name);
         let is_declared = placeholder.as_ref().is_ok_and(|body| body.any(&is_call));
         if let Some(other) = outer.function(&name).filter(|_| !is_declared) {
@@ -237,15 +237,15 @@ fn state_helper(
     importer: &mut Importer<'_>,
 ) -> Result<Function, SortError> {
     let name = &component.name;
-    let key = component.key_argument();
+    let key = texts::key_argument(component);
     importer.import(&component.algorithm.init, &format!("{name}.init"), Mode::Round)?;
 
-    let request = component.request_argument(outer);
+    let request = texts::request_argument(component, outer);
     let initial = format!("(call {name}.init (call {name}::input p {key}) ctx {key}{request})");
-    let mut body = component.state_or("p", &initial);
+    let mut body = texts::state_or(component, "p", &initial);
     // Compiled code computes the parameters even if the component does not read them.
     if outer.function(&component.member("parameters")).is_some() {
-        let parameters = component.parameters(outer, "(method parameters ctx)");
+        let parameters = texts::parameters(component, outer, "(method parameters ctx)");
         let parameters = typed(&component.algorithm.parameters, &parameters);
         body = format!("(block (let _ {parameters}) {body})");
     }
@@ -265,9 +265,9 @@ fn round(
         importer.import(ready, &format!("{name}::ready"), Mode::Round)?;
     }
 
-    let state = format!("(call {}.state p ctx {})", component.name, component.key_argument());
+    let state = format!("(call {}.state p ctx {})", component.name, texts::key_argument(component));
     let Bodies { message, send, next, ready } = match &component.key {
-        None => of_single(inner, &name, &state, &component.request_argument(outer)),
+        None => of_single(inner, &name, &state, &texts::request_argument(component, outer)),
         Some(key) => of_copies(inner, &name, &state, key, &keys(component)),
     };
     let after = outer.function(&component.member("update"));

@@ -27,7 +27,11 @@ pub(super) fn applied(text: &str, operands: &[&Expr]) -> Expr {
         uses.extend(placeholder(e));
         has_scope |= !matches!(
             e.node,
-            ExprNode::Call(..) | ExprNode::Method(..) | ExprNode::Variant(..) | ExprNode::Op(..)
+            ExprNode::Call(..)
+                | ExprNode::Method(..)
+                | ExprNode::Variant(..)
+                | ExprNode::Op(..)
+                | ExprNode::Ascribe(..)
         ) && e.any(&|part| part != e && placeholder(part).is_some());
     });
 

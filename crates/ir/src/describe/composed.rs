@@ -4,11 +4,11 @@
 //! user's text is checked with stubs, for example of `Relay::send`, which are then replaced.
 
 use super::{DescribeError, Described, Texts, assemble, describe, local, names};
-use crate::components::{Component, direct, is_generated, rounds};
+use crate::components::{direct, is_generated, rounds};
 use crate::typed::Typed;
 use heardof_model::Value;
 use heardof_model::declarations::Declarations;
-use heardof_model::ir::{Algorithm, Function, Sort};
+use heardof_model::ir::{Algorithm, Component, Function, Sort};
 use heardof_model::registration::ComponentVisitor;
 use std::collections::BTreeSet;
 
@@ -25,8 +25,11 @@ pub struct Contained {
 impl Contained {
     /// Their structs and enums, which the outer algorithm may use.
     pub(super) fn sorts(&self) -> Vec<Sort> {
-        let all = self.components.iter().chain(&self.called);
-        all.flat_map(Algorithm::declared_sorts).cloned().collect()
+        self.all().flat_map(Algorithm::declared_sorts).cloned().collect()
+    }
+
+    fn all(&self) -> impl Iterator<Item = &Algorithm> {
+        self.components.iter().chain(&self.called)
     }
 }
 
@@ -41,11 +44,12 @@ impl Collector {
     /// The outer algorithm. It gets the surroundings of those inside it, besides its `own`.
     pub(crate) fn assemble(mut self, texts: Texts, own: &str) -> Result<Algorithm, DescribeError> {
         let inner = self.contained.components.iter_mut().chain(&mut self.contained.called);
-        let mut surroundings = BTreeSet::from_iter(inner.flat_map(Algorithm::take_surroundings));
+        let mut surroundings =
+            BTreeSet::from_iter(inner.flat_map(|it| std::mem::take(&mut it.surroundings.0)));
         surroundings.extend(own.lines().map(String::from));
 
         let mut algorithm = assemble(texts, &self.declarations, &self.contained)?;
-        algorithm.add_surroundings(surroundings);
+        algorithm.surroundings.0 = surroundings;
         Ok(algorithm)
     }
 
@@ -98,17 +102,18 @@ pub(crate) fn complete(
     imports: Vec<Function>,
     contained: &Contained,
 ) -> Result<(), DescribeError> {
+    let is_composed = !components.is_empty() || !imports.is_empty();
+    let written = is_composed.then(|| algorithm.clone());
     rounds::flatten(algorithm, components).map_err(DescribeError::Sort)?;
-    if components.is_empty() && imports.is_empty() {
-        return Ok(());
-    }
+    let Some(written) = written else { return Ok(()) };
 
     algorithm.functions.retain(|own| imports.iter().all(|import| import.name != own.name));
     algorithm.functions.extend(imports);
 
-    local::offer(algorithm, &contained.sorts())?;
+    algorithm.imported_types = local::missing(algorithm, &contained.sorts())?;
     names::check(algorithm)?;
 
-    crate::sorts::infer(algorithm).map_err(DescribeError::Sort)?;
+    let originals = Vec::from_iter(contained.all().chain([&written]));
+    crate::sorts::infer_derived(algorithm, &originals).map_err(DescribeError::Sort)?;
     Typed::new(algorithm).map(drop).map_err(DescribeError::Sort)
 }

@@ -1,4 +1,4 @@
-//! Selects the [local types](heardof_model::ir::local) of an algorithm.
+//! Selects the [local types](Algorithm::local_types) of an algorithm.
 //!
 //! Example: reader and macros may offer `Step` and `Unused`. Only `Step` is the type of an
 //! expression, so only it enters the algorithm and its fingerprint.
@@ -7,24 +7,21 @@ use super::{DescribeError, names};
 use crate::sorts::{self, Ty};
 use heardof_model::Sort;
 use heardof_model::ir::Algorithm;
-use heardof_model::ir::local::LOCAL;
 
-/// Adds the offered types and those inside them, in the order of their names.
-pub(crate) fn offer(algorithm: &mut Algorithm, offered: &[Sort]) -> Result<(), DescribeError> {
+/// Those of the offered types and of the types inside them that the algorithm lacks, in the order of
+/// their names.
+pub(crate) fn missing(algorithm: &Algorithm, offered: &[Sort]) -> Result<Vec<Sort>, DescribeError> {
     if offered.is_empty() {
-        return Ok(());
+        return Ok(vec![]);
     }
 
-    let entry = |sort: &Sort| (LOCAL.to_string(), String::new(), sort.clone());
     let mut extended = algorithm.clone();
-    extended.generics.extend(offered.iter().map(entry));
+    extended.imported_types.extend_from_slice(offered);
 
     let known = names::types(algorithm)?;
     let all = names::types(&extended)?;
     let new = all.iter().filter(|(name, _)| !known.contains_key(*name));
-    let new: Vec<_> = new.map(|(_, sort)| entry(sort)).collect();
-    algorithm.generics.extend(new);
-    Ok(())
+    Ok(new.map(|(_, sort)| Sort::clone(sort)).collect())
 }
 
 /// Removes the local types that occur in the type of no expression.
@@ -47,6 +44,6 @@ pub(crate) fn keep_used(algorithm: &mut Algorithm) -> Result<(), DescribeError> 
         });
     }
 
-    algorithm.generics.retain(|(name, _, sort)| name != LOCAL || used.contains(&Ty::of(sort)));
+    algorithm.own_types.retain(|sort| used.contains(&Ty::of(sort)));
     Ok(())
 }

@@ -7,9 +7,7 @@
 
 use super::{DescribeError, names};
 use crate::sorts::resolution::Resolution;
-use heardof_model::ir::ascription::{
-    Ascription, has_mark, has_opaque_parameter, has_parameter_mark,
-};
+use heardof_model::ir::ascription::{Ascription, Mark};
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Pos};
 
 /// Refuses the first call that passes a mutable reference to a parameter whose written type is not
@@ -41,11 +39,10 @@ fn escape(algorithm: &Algorithm, resolution: &Resolution<'_>, e: &Expr) -> Optio
     arguments.iter().zip(first..).find_map(|(argument, position)| {
         let at = mutable_reference(argument)?;
         let body = helper.body.as_ref().ok()?;
-        let received = if has_opaque_parameter(body, position) {
+        let received = if body.has_mark(&Mark::Opaque(position)) {
             "the state; write `&*` before the argument, or declare the parameter as `&T` or \
              `&mut T`"
-        } else if has_mark(argument, ".nested")
-            && has_parameter_mark(body, position, ".opaque-pointee")
+        } else if argument.has_mark(&Mark::Nested) && body.has_mark(&Mark::OpaquePointee(position))
         {
             "a mutable reference; delete `&mut` before the argument"
         } else {
@@ -58,6 +55,11 @@ fn escape(algorithm: &Algorithm, resolution: &Resolution<'_>, e: &Expr) -> Optio
 /// The place of an argument that is a mutable reference, whether or not the text can assign through
 /// it.
 fn mutable_reference(argument: &Expr) -> Option<Pos> {
-    let (mark, inner) = Ascription::of(&argument.node)?;
-    if mark.written.starts_with(".&mut") { Some(argument.at) } else { mutable_reference(inner) }
+    match &argument.node {
+        ExprNode::Ascribe(Ascription::Mark(Mark::Changeable | Mark::Unchangeable), _) => {
+            Some(argument.at)
+        }
+        ExprNode::Ascribe(_, inner) => mutable_reference(inner),
+        _ => None,
+    }
 }

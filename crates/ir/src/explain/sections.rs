@@ -6,7 +6,6 @@ use super::formula::{Level, Notation};
 use super::layout::{Doc, cat, text};
 use super::steps::Listing;
 use super::{of_helper, of_spec, round_number};
-use crate::components::Component;
 use crate::typed::{Effects, Function, Node, Typed};
 use heardof_model::ir::{Boundary, SpecKind, SpecText};
 use std::collections::BTreeSet;
@@ -274,7 +273,7 @@ pub(super) fn definitions(listing: &mut Listing, typed: &Typed) {
             }
         });
     }
-    let components = Component::all(&typed.source);
+    let components = &typed.source.components;
     let is_of = |f: &Function, separator: &str| {
         components.iter().any(|inner| f.name.starts_with(&format!("{}{separator}", inner.name)))
     };

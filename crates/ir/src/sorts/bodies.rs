@@ -2,7 +2,7 @@
 //!
 //! Example: the running body of `(ascribe ".complete" (tuple a b))` is `a`.
 
-use heardof_model::ir::ascription::Erased;
+use heardof_model::ir::ascription::Mark;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function};
 
 #[derive(Clone, Copy)]
@@ -31,7 +31,7 @@ pub(crate) fn take_complete(algorithm: &mut Algorithm) -> Option<Algorithm> {
 }
 
 fn both_bodies(e: &Expr) -> Option<&[Expr; 2]> {
-    let (_, pair) = Erased::of(&e.node).filter(|(mark, _)| mark.operation == "complete")?;
+    let (_, pair) = e.mark().filter(|(mark, _)| **mark == Mark::Complete)?;
     if let ExprNode::Tuple(bodies) = &pair.node { bodies.as_array() } else { None }
 }
 

@@ -4,9 +4,8 @@ use super::pending::Use;
 use super::{Arg, Demand, Inference, Inferred, SortError, Ty};
 use crate::injected_bug::{Bug, injected};
 use heardof_model::Sort;
-use heardof_model::ir::ascription::has_mark;
-use heardof_model::ir::reserved::LoopSyntax;
-use heardof_model::ir::{Algorithm, Expr};
+use heardof_model::ir::ascription::Mark;
+use heardof_model::ir::{Algorithm, Expr, ExprNode};
 use std::cell::RefCell;
 
 const ARRAY_DEFAULT: &str =
@@ -89,14 +88,20 @@ impl<'a> Inference<'a> {
         }
     }
 
-    pub(super) fn repetition(&mut self, repeated: LoopSyntax<'a>) -> Inferred<Ty> {
-        let source = self.expr(repeated.source)?;
+    pub(super) fn repetition(
+        &mut self,
+        source: &'a Expr,
+        body: &'a Expr,
+        until: Option<&'a Expr>,
+    ) -> Inferred<Ty> {
+        let ExprNode::Lambda(body) = &body.node else { return self.fail("a loop has a closure") };
+        let source = self.expr(source)?;
         let item = self.used(&source, Use::Iteration)?;
-        match self.closure(repeated.body)? {
+        match self.closure(body)? {
             Arg::Closure(params, _) if params.len() == 1 => self.unify(&params[0], &item)?,
             _ => return self.fail("a loop has one pattern"),
         }
-        if let Some(until) = repeated.until {
+        if let Some(until) = until {
             let until = self.expr(until)?;
             self.unify(&until, &Ty::Bool)?;
         }
@@ -132,9 +137,9 @@ impl<'a> Inference<'a> {
             let Ok(body) = &function.body else { continue };
             body.walk(&mut |e| {
                 let ty = || self.resolution.ty(e).map(|ty| self.solver.settled(ty));
-                if has_mark(e, ".array") {
+                if e.has_mark(&Mark::Array) {
                     elements.extend(ty().as_ref().and_then(Ty::as_sequence).cloned());
-                } else if has_mark(e, ".generic-default") && !injected(Bug::GenericDefaultEmpty) {
+                } else if e.has_mark(&Mark::GenericDefault) && !injected(Bug::GenericDefaultEmpty) {
                     defaults.extend(ty().map(|ty| (ty, &function.name, e.at)));
                 }
             });
@@ -160,10 +165,5 @@ impl<'a> Inference<'a> {
             Ty::Tuple(items) => items.iter().any(|item| self.may_have_array(item, elements)),
             _ => false,
         }
-    }
-
-    /// The parameters that a function changes, and its body.
-    pub(super) fn changing_body(&mut self, operands: &'a [Expr]) -> Inferred<Ty> {
-        operands.iter().try_fold(Ty::Unit, |_, e| self.expr(e))
     }
 }

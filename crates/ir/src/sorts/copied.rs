@@ -4,13 +4,13 @@
 
 use super::resolution::Resolution;
 use super::{Ty, visit};
-use heardof_model::ir::ascription::Erased;
+use heardof_model::ir::ascription::Mark;
 use heardof_model::ir::{Algorithm, Expr, ExprNode};
 
 /// The receiver, if `e` is the mark of one of these methods.
 pub(super) fn receiver(e: &Expr) -> Option<&Expr> {
-    let (erased, receiver) = Erased::of(&e.node)?;
-    matches!(erased.operation, "copied" | "cloned").then_some(receiver)
+    let (Mark::Erased { operation, .. }, receiver) = e.mark()? else { return None };
+    matches!(operation.as_str(), "copied" | "cloned").then_some(receiver)
 }
 
 /// For each mark in order, whether its receiver is a set.

@@ -9,16 +9,16 @@ use heardof_model::ir::ascription::Ascription;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Pos};
 use std::collections::BTreeMap;
 
-/// As [`infer`], for an algorithm with code of `original`. It gets a written type wherever that
+/// As [`infer`], for an algorithm with code of the `originals`. It gets a written type wherever that
 /// code would calculate in other integers.
 ///
 /// # Errors
 /// If its types do not fit, or that code has other integers all the same.
 pub(crate) fn infer_derived(
     derived: &mut Algorithm,
-    original: &Algorithm,
+    originals: &[&Algorithm],
 ) -> Result<(), SortError> {
-    let expected = Expected::of(original)?;
+    let expected = Expected::of(originals)?;
     let changes = expected.changes(derived)?;
     if !changes.is_empty() {
         ascribe(derived, changes);
@@ -55,14 +55,16 @@ struct Change {
 struct Expected<'a>(BTreeMap<Slot<'a>, Vec<Ty>>);
 
 impl<'a> Expected<'a> {
-    fn of(original: &'a Algorithm) -> Result<Self, SortError> {
-        let resolution = resolve(original)?;
+    fn of(originals: &[&'a Algorithm]) -> Result<Self, SortError> {
         let mut types: BTreeMap<_, Vec<Ty>> = BTreeMap::new();
-        super::visit(original, &mut |e| {
-            for (slot, value) in slots(e) {
-                types.entry(slot).or_default().extend(resolution.ty(value).cloned());
-            }
-        });
+        for original in originals {
+            let resolution = resolve(original)?;
+            super::visit(original, &mut |e| {
+                for (slot, value) in slots(e) {
+                    types.entry(slot).or_default().extend(resolution.ty(value).cloned());
+                }
+            });
+        }
         Ok(Expected(types))
     }
 
@@ -100,9 +102,11 @@ impl<'a> Expected<'a> {
 /// The result and the operands of `e`, if it is an operation of the user's file.
 fn slots(e: &Expr) -> Vec<(Slot<'_>, &Expr)> {
     let operation = match &e.node {
-        _ if e.at.line == 0 || Ascription::of(&e.node).is_some() => return vec![],
+        _ if e.at.line == 0 => return vec![],
         ExprNode::Op(op, ..) => op.symbol(),
         ExprNode::Not(_) => "!",
+        ExprNode::For { .. } => "for",
+        ExprNode::Changing(..) => "&mut",
         ExprNode::Call(name, _) | ExprNode::Method(name, ..) => name,
         _ => return vec![],
     };
@@ -136,13 +140,13 @@ fn ascribe(derived: &mut Algorithm, changes: Vec<Change>) {
         *next += 1;
         e.children_mut().into_iter().for_each(|child| wrap(child, next, types));
         if let Some(ty) = ty {
-            e.node = Ascription { variable: None, written: &written(ty) }.around(e.clone());
+            e.node = Ascription::of_value(written(ty)).around(e.clone());
         }
     }
 
     let types = changes.into_iter().map(|change| (change.number, change.ty)).collect();
     let mut next = 0;
-    for body in derived.all_functions_mut().filter_map(|function| function.body.as_mut().ok()) {
+    for body in derived.bodies_mut() {
         wrap(body, &mut next, &types);
     }
 }

@@ -9,7 +9,7 @@
 use super::{Inference, Inferred, instances};
 use crate::injected_bug::{Bug, injected};
 use heardof_model::declarations::Declarations;
-use heardof_model::ir::ascription::{Ascription, Erased};
+use heardof_model::ir::ascription::{Ascription, Mark};
 use heardof_model::ir::{Algorithm, Expr};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,7 +42,7 @@ pub(crate) fn ascribe_literals(
             let Some((number, inner)) = numbered(e) else { return };
             let written = types.get(&(index, number)).map_or(UNKNOWN, String::as_str);
             if open.contains(&(index, number)) && written != "i32" {
-                e.node = Ascription { variable: None, written }.around(inner.clone());
+                e.node = Ascription::of_value(written).around(inner.clone());
             }
         });
     }
@@ -85,6 +85,5 @@ fn literals(algorithm: &Algorithm) -> Vec<(Literal, &Expr)> {
 }
 
 fn numbered(e: &Expr) -> Option<(usize, &Expr)> {
-    let (mark, literal) = Erased::of(&e.node)?;
-    Some((mark.operation.strip_prefix("literal-")?.parse().ok()?, literal))
+    if let (Mark::Literal(number), literal) = e.mark()? { Some((*number, literal)) } else { None }
 }

@@ -16,7 +16,7 @@ use super::{Inference, Inferred, SortError, Ty, callable};
 use heardof_builtins::{Builtin, Owner};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
-use heardof_model::ir::ascription::{Ascription, Erased};
+use heardof_model::ir::ascription::Ascription;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Op, Pos};
 use std::collections::BTreeMap;
 
@@ -139,13 +139,9 @@ impl<'a> Inference<'a> {
         self.vars =
             function.params.iter().map(String::as_str).zip(signature.params.clone()).collect();
         let mut inner = body;
-        while let Some((ascription, next)) =
-            Ascription::of(&inner.node).filter(|_| Erased::of(&inner.node).is_none())
-        {
-            let written = self.written(ascription.written, Generics::Unknown)?;
-            let ty = ascription
-                .variable
-                .map_or(Ok(signature.result.clone()), |name| self.ascribed_variable(name))?;
+        while let ExprNode::Ascribe(Ascription::Type(subject, written), next) = &inner.node {
+            let written = self.written(written, Generics::Unknown)?;
+            let ty = self.of_variable(subject)?.unwrap_or_else(|| signature.result.clone());
             self.unify(&ty, &written)?;
             inner = next;
         }

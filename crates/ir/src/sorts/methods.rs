@@ -7,8 +7,8 @@ use super::typing::Signature;
 use super::{Arg, Callee, Demand, Inference, Inferred, MissingMember, ordering};
 use crate::sorts::ty::Ty;
 use heardof_builtins::{
-    Bound, Builtin, DURATION, Derived, DerivedOwner, ITERATOR_METHODS_OF_SET, ORDERING, Owner,
-    Parameter, StdFunction, StdOption, StdResult, Type, U64, U128, as_result, missing,
+    Bound, Builtin, Derived, DerivedOwner, ITERATOR_METHODS_OF_SET, Owner, Parameter, StdFunction,
+    StdOption, StdResult, Type, missing,
 };
 use heardof_model::datum::interned;
 use heardof_model::ir::Expr;
@@ -92,11 +92,11 @@ pub(crate) fn instance(ty: &Type, generics: &[Ty; 3], own: &dyn Fn(&Type) -> Ty)
         Type::Map(key, value) => Ty::Map(boxed(key), boxed(value)),
         Type::Mailbox(ty) => Ty::Mailbox(boxed(ty)),
         Type::Outbox(ty) => Ty::Outbox(boxed(ty)),
-        _ if *ty == ORDERING => Ty::Named(ordering::ORDERING),
-        _ if *ty == DURATION => Ty::DURATION,
-        _ if *ty == U64 => Ty::Word("u64"),
-        _ if *ty == U128 => Ty::U128,
-        _ if let Some([value, error]) = as_result(ty) => Ty::result(*boxed(value), *boxed(error)),
+        Type::Ordering => Ty::Named(ordering::ORDERING),
+        Type::Duration => Ty::DURATION,
+        Type::U64 => Ty::Word("u64"),
+        Type::U128 => Ty::U128,
+        Type::Result(value, error) => Ty::result(*boxed(value), *boxed(error)),
         Type::Unsigned(ty) => match *boxed(ty) {
             Ty::Word("i32") => Ty::Word("u32"),
             Ty::Word("i64") => Ty::Word("u64"),
@@ -242,9 +242,9 @@ impl<'a> Inference<'a> {
             Callee::Helper(name) => return self.user_function(e, name, receiver, args),
         };
         let name = row.name;
-        if row.result == ORDERING
-            || row.receiver == Some(ORDERING)
-            || matches!(row.parameters, [Parameter::Closure(_, ORDERING)])
+        if row.result == Type::Ordering
+            || row.receiver == Some(Type::Ordering)
+            || matches!(row.parameters, [Parameter::Closure(_, Type::Ordering)])
         {
             self.needs_ordering()?;
         }

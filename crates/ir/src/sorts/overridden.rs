@@ -5,7 +5,7 @@ use super::resolution::Resolution;
 use super::{Inference, Inferred, SortError};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
-use heardof_model::ir::ascription::{Erased, has_mark, is_changeable};
+use heardof_model::ir::ascription::Mark;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function};
 
 /// Refuses a call that changes an operand which the source has not marked as a place that may
@@ -18,7 +18,7 @@ pub(super) fn check_changed_places<'a>(
     for function in functions {
         let Ok(body) = &function.body else { continue };
         body.walk(&mut |e| {
-            if resolution.changed(e).into_iter().any(|place| has_mark(place, ".read-later")) {
+            if resolution.changed(e).into_iter().any(|place| place.has_mark(&Mark::ReadLater)) {
                 let message = "this changes a value that a closure or the enclosing expression \
                                reads afterwards; make the change in a statement before it";
                 errors.push(SortError {
@@ -29,7 +29,7 @@ pub(super) fn check_changed_places<'a>(
             }
             if let ExprNode::Call(name, _) | ExprNode::Method(name, ..) = &e.node
                 && resolution.builtin(e).is_none()
-                && resolution.changed(e).into_iter().any(|place| !is_changeable(place))
+                && resolution.changed(e).into_iter().any(|place| !place.has_mark(&Mark::Changeable))
             {
                 let name = name.trim_start_matches('$');
                 let help = "call it in a statement of its own, on the state in `update` or a `let \
@@ -79,13 +79,15 @@ impl Inference<'_> {
                 .filter(|of| is_built_in && declarations.defines(of, name))
                 .map(|of| (of, name.as_str()));
         }
-        let (erased, receiver) = Erased::of(&e.node)?;
+        let (Mark::Erased { operation, is_never_standard }, receiver) = e.mark()? else {
+            return None;
+        };
         let of = named(receiver)?;
         // A wrapper compares like its only field, which it is assumed to dereference to.
-        let unwraps = erased.is_dereference()
+        let unwraps = operation == "*"
             && matches!(self.structs.get(of), Some(Sort::Struct(_, fields)) if fields.len() == 1);
-        let is_own = declarations.defines(of, erased.operation)
-            || self.signatures.contains_key(&format!("{of}::{}", erased.operation));
-        (is_own || erased.is_never_standard && !unwraps).then_some((of, erased.operation))
+        let is_own = declarations.defines(of, operation)
+            || self.signatures.contains_key(&format!("{of}::{operation}"));
+        (is_own || *is_never_standard && !unwraps).then_some((of, operation))
     }
 }

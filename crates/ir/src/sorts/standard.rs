@@ -7,7 +7,7 @@ use super::ty::DURATION;
 use super::{Demand, Inference, Inferred, SortError, Ty};
 use heardof_builtins::TIME;
 use heardof_model::Sort;
-use heardof_model::ir::ascription::Erased;
+use heardof_model::ir::ascription::{Ascription, Mark};
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Op};
 use heardof_model::standard::{RESULT, RESULT_VARIANTS};
 use std::collections::BTreeMap;
@@ -25,7 +25,11 @@ pub(super) fn mention_durations<'a>(
     mut sorts: impl Iterator<Item = &'a Sort>,
     functions: impl Iterator<Item = &'a Function>,
 ) -> bool {
-    let names_it = |e: &Expr| matches!(&e.node, ExprNode::Call(name, _) if name.starts_with(TIME) || name.contains(DURATION));
+    let names_it = |e: &Expr| match &e.node {
+        ExprNode::Call(name, _) => name.starts_with(TIME),
+        ExprNode::Ascribe(Ascription::Type(_, written), _) => written.contains(DURATION),
+        _ => false,
+    };
     sorts.any(|sort| sort.any(&Sort::is_duration))
         || functions.flat_map(|function| &function.body).any(|body| body.any(&names_it))
 }
@@ -89,14 +93,14 @@ impl Inference<'_> {
     /// Refuses the translations that are right for most types, where the type is another one.
     pub(super) fn check_assumed_types(&self, algorithm: &Algorithm) -> Inferred<()> {
         let fault = |e: &Expr| {
-            let (mark, inner) = Erased::of(&e.node)?;
-            match (mark.operation, self.solver.resolve(self.resolution.ty(inner)?)) {
+            let (mark, inner) = e.mark()?;
+            match (mark, self.solver.resolve(self.resolution.ty(inner)?)) {
                 // An integer that nothing else constrains is an `i32`, which `?` would widen.
-                ("?", Ty::Word("i64")) => Some(
+                (Mark::Propagated, Ty::Word("i64")) => Some(
                     "`?` may convert an `i32` to this error of type `i64`; write a `match`, or \
                      use an enum as the error",
                 ),
-                ("right-first", Ty::Named(DURATION)) => Some(
+                (Mark::RightFirst, Ty::Named(DURATION)) => Some(
                     "Rust evaluates the left side first for a `Duration`; bind the right side \
                      with `let` first",
                 ),

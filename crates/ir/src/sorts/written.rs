@@ -2,7 +2,7 @@
 
 use super::pending::Use;
 use super::{Inference, Inferred, Ty, resolve, visit};
-use heardof_model::ir::ascription::Ascription;
+use heardof_model::ir::ascription::{Ascription, Subject};
 use heardof_model::ir::{Algorithm, Expr, ExprNode};
 use heardof_model::word::WORDS;
 
@@ -30,7 +30,9 @@ pub(crate) fn written(ty: &Ty) -> String {
 pub fn spell_out_types(algorithm: &mut Algorithm) {
     let mut arguments = vec![];
     visit(algorithm, &mut |e| {
-        arguments.extend(Ascription::of(&e.node).map(|(_, inner)| std::ptr::from_ref(inner)));
+        if let ExprNode::Ascribe(Ascription::Type(..), inner) = &e.node {
+            arguments.push(std::ptr::from_ref(&**inner));
+        }
     });
     if arguments.is_empty() {
         return;
@@ -39,30 +41,34 @@ pub fn spell_out_types(algorithm: &mut Algorithm) {
 
     // Both walks meet the ascriptions in the same order.
     let mut types = arguments.iter().map(|argument| types.get(argument));
-    for body in algorithm.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
+    for body in algorithm.bodies_mut() {
         body.walk_mut(&mut |e| {
-            if let Some(length) = Ascription::of(&e.node).map(|(old, _)| old.written.len())
+            if let ExprNode::Ascribe(Ascription::Type(_, written), _) = &mut e.node
                 && let Some(ty) = types.next().flatten()
-                && let ExprNode::Call(name, _) = &mut e.node
             {
-                name.replace_range(name.len() - length.., &ty.to_string().replace('?', "_"));
+                *written = ty.to_string().replace('?', "_");
             }
         });
     }
 }
 
 impl<'a> Inference<'a> {
-    pub(super) fn ascribed(&mut self, ascription: Ascription<'_>, inner: &'a Expr) -> Inferred<Ty> {
-        if ascription.written == "u8 or bool" {
+    pub(super) fn ascribed(
+        &mut self,
+        subject: &Subject,
+        text: &str,
+        inner: &'a Expr,
+    ) -> Inferred<Ty> {
+        if text == "u8 or bool" {
             let ty = self.expr(inner)?;
             self.used(&ty, Use::ToByte)?;
             return Ok(ty);
         }
 
-        let written = self.written(ascription.written, Generics::Unknown)?;
+        let written = self.written(text, Generics::Unknown)?;
         self.resolution.ascribed.insert(inner, written.clone());
-        if let Some(name) = ascription.variable {
-            self.unify(&self.ascribed_variable(name)?, &written)?;
+        if let Some(ty) = self.of_variable(subject)? {
+            self.unify(&ty, &written)?;
             return self.expr(inner);
         }
         let ty = self.expr(inner)?;
@@ -70,17 +76,17 @@ impl<'a> Inference<'a> {
         Ok(ty)
     }
 
-    /// The type of the variable that an ascription names. A number is the position of a parameter.
-    pub(super) fn ascribed_variable(&self, name: &str) -> Inferred<Ty> {
-        if let Some(ty) = name
-            .strip_prefix("closure-")
-            .and_then(|position| self.closure.get(position.parse::<usize>().ok()?))
-        {
-            return Ok(ty.clone());
-        }
-        match name.parse::<usize>().ok().and_then(|position| self.vars.get(position)) {
-            Some((_, ty)) => Ok(ty.clone()),
-            None => Ok(self.variable(name)?.1),
+    /// The type of the subject of an ascription; `None` if that is no variable.
+    pub(super) fn of_variable(&self, subject: &Subject) -> Inferred<Option<Ty>> {
+        let ty = match subject {
+            Subject::Value => return Ok(None),
+            Subject::Variable(name) => return Ok(Some(self.variable(name)?.1)),
+            Subject::Parameter(position) => self.vars.get(*position).map(|(_, ty)| ty),
+            Subject::ClosureParameter(position) => self.closure.get(*position),
+        };
+        match ty {
+            Some(ty) => Ok(Some(ty.clone())),
+            None => self.fail(format!("the parameter `{subject}` does not exist")),
         }
     }
 

@@ -444,10 +444,12 @@ impl Shape {
             | T::Iter(inner)
             | T::BTreeSet(inner) => Shape::of(inner),
             T::Mailbox(inner) | T::Outbox(inner) | T::Unsigned(inner) => Shape::of(inner),
-            T::Map(first, second) | T::Pair(first, second) | T::BTreeMap(first, second) => {
-                Shape::Pair([first, second])
-            }
+            T::Map(first, second)
+            | T::Pair(first, second)
+            | T::BTreeMap(first, second)
+            | T::Result(first, second) => Shape::Pair([first, second]),
             T::Unit | T::Bool | T::Usize | T::U32 | T::Pid | T::Phase => Shape::Fixed(*ty),
+            T::U64 | T::U128 | T::Duration | T::Ordering => Shape::Fixed(*ty),
             T::State | T::Parameters | T::Request | T::Context | T::System | T::HeardOf => {
                 Shape::Fixed(*ty)
             }

@@ -11,7 +11,7 @@
 use super::forged::ForgedNumbers;
 use super::total::Totality;
 use super::{Builtin, Constructor, Effects, Expr, Function, Lambda, Node, Pattern, Ty, Typed};
-use heardof_model::ir::local::RESTART;
+use heardof_model::ir::reserved::RESTART;
 use heardof_model::ir::{Op, Pos};
 use std::collections::BTreeMap;
 use std::fmt;

@@ -7,7 +7,7 @@
 use super::{Constructor, Resolution, Typed};
 use crate::sorts::SortError;
 use heardof_model::Sort;
-use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Pat, Pos, reserved};
+use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Pat, Pos};
 use heardof_model::signatures::is_library;
 
 /// Fails at the first use of signatures that could forge or forget one.
@@ -134,7 +134,7 @@ fn fault(
         );
     }
     let is_update = algorithm.rounds.iter().any(|round| std::ptr::eq(&round.update, function));
-    let live = if is_update { vec![0] } else { reserved::changed_parameters(function) };
+    let live = if is_update { vec![0] } else { function.changed_parameters() };
     let is_live = |place: &Expr| {
         let binder = resolution.uses.get(&std::ptr::from_ref(root(place)));
         live.iter()

@@ -11,7 +11,7 @@ use crate::sorts::resolution::{self, Binder};
 use crate::sorts::standard::result_variant;
 use crate::sorts::{SortError, callable};
 use heardof_model::Sort;
-use heardof_model::ir::reserved::{self, LoopSyntax};
+use heardof_model::ir::reserved;
 use heardof_model::ir::{self, ExprNode, Pat, Pos};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -291,11 +291,11 @@ impl<'a> Lowering<'a> {
                 }
                 self.builder.at(self.at).derived(op, operands, &plain.ty)
             }
-            (_, Node::Tuple(parts)) if reserved::changing_body(&e.node).is_some() => {
+            (_, Node::Tuple(parts)) if matches!(e.node, ExprNode::Changing(..)) => {
                 Ok(self.builder.at(self.at).with_new_values(parts))
             }
             (_, Node::Call(callee, args)) => {
-                let changed = reserved::changed_parameters(self.callable[callee.index]);
+                let changed = self.callable[callee.index].changed_parameters();
                 self.builder.at(e.at).helper_call(callee, args, &changed, plain.ty)
             }
             (_, node) => self.builder.at(self.at).primitive(Expr::new(node, plain.ty, plain.at)),
@@ -327,20 +327,26 @@ impl<'a> Lowering<'a> {
         Ok(Expr::new(node, ty.clone(), self.at))
     }
 
-    fn repetition(&mut self, repeated: LoopSyntax<'a>) -> Lowered<Node> {
-        let source = self.expr(repeated.source)?;
+    fn repetition(
+        &mut self,
+        written: &'a ir::Expr,
+        body: &'a ir::Expr,
+        until: Option<&'a ir::Expr>,
+    ) -> Lowered<Node> {
+        let ExprNode::Lambda(body) = &body.node else {
+            unreachable!("inference has found the closure of the loop")
+        };
+        let source = self.expr(written)?;
         let source =
             self.builder.at(self.at).iterate(source).map_err(|message| self.error(message))?;
-        let Lambda { mut params, body } = self.closure(repeated.body)?;
+        let Lambda { mut params, body } = self.closure(body)?;
         // For other chains the translation checks this. It does not know that this one is lazy.
-        if repeated.source.any(&|e| self.iterates_over_set(e))
-            && expand::changes_capture(&body, &source)
-        {
+        if written.any(&|e| self.iterates_over_set(e)) && expand::changes_capture(&body, &source) {
             return Err(self.error(
                 "the loop changes a value that a closure of its iterator reads; `collect` first",
             ));
         }
-        let until = repeated.until.map(|until| self.expr(until)).transpose()?;
+        let until = until.map(|until| self.expr(until)).transpose()?;
         Ok(Node::For(Box::new(Loop { pattern: params.remove(0).0, source, body: *body, until })))
     }
 
@@ -371,10 +377,11 @@ impl<'a> Lowering<'a> {
             ExprNode::Index(system, process) => {
                 Node::Index(self.boxed(system)?, self.boxed(process)?)
             }
-            node if let Some(repeated) = LoopSyntax::of(node) => self.repetition(repeated)?,
-            node if let Some(operands) = reserved::changing_body(node) => {
-                Node::Tuple(self.all(operands)?)
+            ExprNode::For { source, body, until } => {
+                self.repetition(source, body, until.as_deref())?
             }
+            ExprNode::Changing(..) => Node::Tuple(self.all(e.children())?),
+            ExprNode::Ascribe(_, inner) => self.node(inner)?,
             ExprNode::Call(name, _) | ExprNode::Method(name, ..) => self.call(e, name)?,
             ExprNode::Op(op, a, b) => Node::Op(*op, self.boxed(a)?, self.boxed(b)?),
             ExprNode::Not(inner) => Node::Not(self.boxed(inner)?),

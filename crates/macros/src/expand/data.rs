@@ -6,7 +6,7 @@
 use super::derive::{Derive, Parts, part, standard};
 use super::members;
 use heardof_syntax::Errors;
-use heardof_syntax::items::{Shape, Variant, filled_fields};
+use heardof_syntax::items::{Filling, Shape, Variant, filled_fields};
 use proc_macro2::TokenStream;
 use quote::quote;
 use syn::DeriveInput;
@@ -80,10 +80,13 @@ fn declare(shape: &Shape, input: &DeriveInput) -> TokenStream {
     let name = shape.ident.unraw().to_string();
     let (fields, written): (Vec<String>, Vec<String>) = shape.generic_fields().into_iter().unzip();
     let parts = shape.variants.iter().flat_map(|v| &v.fields).map(|f| part(&f.ty, "declare_to"));
-    let (filled, marks): (Vec<String>, Vec<String>) = filled_fields(input).into_iter().unzip();
+    let filled = filled_fields(input).into_iter().map(|(field, filling)| match filling {
+        Filling::Sent(round) => quote!(history_field(#name, #field, #round)),
+        Filling::Restarts => quote!(counter_field(#name, #field)),
+    });
     quote! {
         #(__declarations.generic_field(#name, #fields, #written);)*
-        #(__declarations.filled_field(#name, #filled, #marks);)*
+        #(__declarations.#filled;)*
         #(#parts(__declarations);)*
     }
 }

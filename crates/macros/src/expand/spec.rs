@@ -82,7 +82,7 @@ pub(crate) fn register(
     errors: &Errors,
 ) -> TokenStream {
     let Marked { sig, mark, doc, text } = marked;
-    let (name, kind, source) = (marked.registered_name(), kind(mark), source([text], errors));
+    let (name, kind, source) = (sig.ident.unraw().to_string(), kind(mark), source([text], errors));
     let problem = match problem {
         Some(problem) => quote!(::heardof::__private::std::option::Option::Some(#problem)),
         None => quote!(::heardof::__private::std::option::Option::None),
@@ -109,7 +109,8 @@ fn kind(mark: &Mark) -> TokenStream {
         MarkKind::Initial => quote!(Initial),
         MarkKind::Resilience => quote!(Resilience),
         MarkKind::Safety => quote!(Safety),
-        MarkKind::Property if mark.is_helper() => quote!(Helper),
+        MarkKind::Sometimes => quote!(Sometimes),
+        MarkKind::RestartLimit => quote!(RestartLimit),
         MarkKind::Property => quote!(Property),
         MarkKind::Lemma(paths) => {
             let rounds = rounds(paths);

@@ -1,7 +1,7 @@
 //! When two texts are the same.
 
 use super::encoding::canonical;
-use super::local::{ADVERSARY, COMPONENT, RESTART};
+use super::reserved::RESTART;
 use super::{Algorithm, Expr, ExprNode, Function, Op, Pat, Pos, ascription};
 use crate::value::digest_bytes;
 
@@ -11,9 +11,9 @@ impl Algorithm {
     #[must_use]
     pub fn bare(&self) -> Algorithm {
         let mut bare = self.clone();
-        bare.take_surroundings();
-        for (_, text, _) in bare.generics.iter_mut().filter(|(name, ..)| name == COMPONENT) {
-            text.truncate(text.find('\n').unwrap_or(text.len()));
+        bare.surroundings.0.clear();
+        for component in &mut bare.components {
+            component.algorithm = component.algorithm.bare();
         }
 
         let Algorithm { doc, init, halted, coordinator, faults, rounds, functions, specs, .. } =
@@ -43,13 +43,13 @@ impl Algorithm {
     pub fn fingerprint(&self) -> u64 {
         let mut running = Algorithm { specs: vec![], problems: vec![], ..self.bare() };
         // The code of a component is among the functions.
-        running.generics.retain(|(name, ..)| name != COMPONENT);
+        running.components.clear();
         // A node drops late messages, and keeps its whole state in a restart.
-        running.generics.retain(|(name, ..)| name != ADVERSARY);
+        running.adversary = None;
         running.functions.retain(|function| function.name != RESTART);
         let of_object = self.helpers_of_object();
         running.functions.retain(|function| !of_object.contains(&function.name.as_str()));
-        for body in running.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
+        for body in running.bodies_mut() {
             body.walk_mut(&mut make_end_exclusive);
             body.walk_mut(&mut remove_checks);
         }

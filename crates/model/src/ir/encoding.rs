@@ -2,11 +2,13 @@
 //! hashes, so this format is frozen.
 //!
 //! It looks like Rust's `Debug` output, but every name and field is spelled out here: renaming a
-//! type or adding a field changes nothing.
+//! type or adding a field changes nothing. What the first IR lacked is written in its terms: a loop
+//! as `Call("$for", ..)`, a component as a type parameter `$component`, and so on.
 
+use super::ascription::Subject;
 use super::{
-    Algorithm, Arm, Boundary, Expr, ExprNode, Field, Function, Lambda, Op, Pat, Pos, Round, Sort,
-    Speaks, SpecKind, SpecText,
+    Adversary, Algorithm, Arm, Boundary, Component, Expr, ExprNode, Field, Function, Lambda, Op,
+    Pat, Pos, Round, Sort, Speaks, SpecKind, SpecText,
 };
 
 /// The encoding of `value`.
@@ -54,6 +56,73 @@ fn record(out: &mut String, name: &str, fields: &[(&str, &dyn Encode)]) {
     out.push_str(" }");
 }
 
+/// `Call("name", [a, b])`
+fn call<'a>(out: &mut String, name: &str, operands: impl IntoIterator<Item = &'a Expr>) {
+    variant(out, "Call", &[&name, &Vec::from_iter(operands)]);
+}
+
+/// What precedes a written type in the name of its call. The places of proof records count these
+/// bytes.
+pub fn ascription_prefix(subject: &Subject) -> String {
+    match subject {
+        Subject::Value => "in ".into(),
+        variable => format!("{variable} in "),
+    }
+}
+
+/// The function of a mark that the encoding has as a helper carries that mark in its name.
+fn marked_function(spec: &SpecText) -> Function {
+    let prefix = match spec.kind {
+        SpecKind::Sometimes => "sometimes:",
+        SpecKind::RestartLimit => "restart_limit:",
+        _ => "",
+    };
+    Function { name: format!("{prefix}{}", spec.function.name), ..spec.function.clone() }
+}
+
+/// The type parameters, and what is written as further ones.
+fn generics(algorithm: &Algorithm) -> Vec<(String, String, Sort)> {
+    let local = |sort: &Sort| ("$local".into(), String::new(), sort.clone());
+    let adversary = |own| ("$adversary".into(), adversary_lines(own, algorithm), Sort::Unit);
+    let component = |component: &Component| {
+        let digest = format!("{:x}", component.algorithm.digest());
+        ("$component".into(), digest, component_sorts(component))
+    };
+
+    let mut all = algorithm.generics.clone();
+    all.extend(algorithm.adversary.as_ref().map(adversary));
+    all.extend(algorithm.own_types.iter().map(local));
+    all.extend(algorithm.components.iter().map(component));
+    all.extend(algorithm.imported_types.iter().map(local));
+    all
+}
+
+fn adversary_lines(adversary: &Adversary, algorithm: &Algorithm) -> String {
+    let Adversary { is_late, max_late, may_restart, histories, counters } = adversary;
+    let mut lines = vec![];
+    lines.extend(is_late.then(|| "late".to_string()));
+    lines.extend(max_late.map(|count| format!("at-most {count}")));
+    lines.extend(may_restart.then(|| "restart".to_string()));
+    lines.extend(algorithm.restart_limits().next().map(|_| "limit".to_string()));
+
+    let histories = histories.iter().map(|(round, field)| (field, format!("sent {round} {field}")));
+    let counters = counters.iter().map(|field| (field, format!("restarts {field}")));
+    let mut fields = Vec::from_iter(histories.chain(counters));
+    fields.sort();
+    lines.extend(fields.into_iter().map(|(_, line)| line));
+    lines.join("\n")
+}
+
+fn component_sorts(Component { key, algorithm, .. }: &Component) -> Sort {
+    let mut sorts = Vec::from_iter(key.clone());
+    sorts.extend(generics(algorithm).into_iter().map(|(.., sort)| sort));
+    sorts.push(algorithm.state.clone());
+    sorts.extend(algorithm.fields.iter().map(|field| field.sort.clone()));
+    sorts.extend([&algorithm.parameters, &algorithm.request, &algorithm.input].map(Sort::clone));
+    sorts.extend(algorithm.rounds.iter().map(|round| round.message.clone()));
+    Sort::Tuple(sorts)
+}
+
 macro_rules! encode {
     ($([$($generic:ident),*] $ty:ty: |$this:pat_param, $out:ident| $body:expr;)*) => {$(
         impl<$($generic: Encode),*> Encode for $ty {
@@ -72,6 +141,7 @@ encode! {
     [] usize: |k, out| out.push_str(&k.to_string());
     [] &str: |text, out| out.push_str(&format!("{text:?}"));
     [] String: |text, out| text.as_str().encode(out);
+    [] &Expr: |e, out| (**e).encode(out);
     [T] Box<T>: |inner, out| (**inner).encode(out);
     [T] Vec<T>: |items, out| list(out, "[", items.iter().map(|item| item as &dyn Encode), "]");
     [A, B] (A, B): |(a, b), out| variant(out, "", &[a, b]);
@@ -96,10 +166,10 @@ encode! {
         ("name", &r.name), ("message", &r.message), ("send", &r.send), ("update", &r.update), ("ready", &r.ready), ("doc", &r.doc),
     ]);
     [] SpecText: |s, out| record(out, "SpecText", &[
-        ("name", &s.name), ("kind", &s.kind), ("speaks", &s.speaks), ("problem", &s.problem), ("doc", &s.doc), ("function", &s.function),
+        ("name", &s.name), ("kind", &s.kind), ("speaks", &s.speaks), ("problem", &s.problem), ("doc", &s.doc), ("function", &marked_function(s)),
     ]);
     [] Algorithm: |a, out| record(out, "Algorithm", &[
-        ("name", &a.name), ("type_name", &a.type_name), ("doc", &a.doc), ("generics", &a.generics), ("state", &a.state),
+        ("name", &a.name), ("type_name", &a.type_name), ("doc", &a.doc), ("generics", &generics(a)), ("state", &a.state),
         ("fields", &a.fields), ("parameters", &a.parameters), ("request", &a.request), ("input", &a.input), ("init", &a.init),
         ("halted", &a.halted), ("coordinator", &a.coordinator), ("faults", &a.faults), ("rounds", &a.rounds),
         ("functions", &a.functions), ("specs", &a.specs), ("problems", &a.problems),
@@ -141,6 +211,12 @@ encode! {
         ExprNode::Block(statements) => variant(out, "Block", &[statements]),
         ExprNode::Let(pat, e) => variant(out, "Let", &[pat, e]),
         ExprNode::Set(place, e) => variant(out, "Set", &[place, e]),
+        ExprNode::For { source, body, until } => call(out, "$for", [&**source, body].into_iter().chain(until.as_deref())),
+        ExprNode::Changing(changed, body) => call(out, "$mut", changed.iter().chain([&**body])),
+        ExprNode::Ascribe(ascription, inner) => {
+            let (subject, text) = ascription.text();
+            call(out, &(ascription_prefix(&subject) + &text), [&**inner])
+        }
     };
     [] Pat: |pat, out| match pat {
         Pat::Wild => variant(out, "Wild", &[]),
@@ -167,7 +243,7 @@ encode! {
         SpecKind::Liveness { rounds, stage } => record(out, "Liveness", &[("rounds", rounds), ("stage", stage)]),
         SpecKind::Progress { stage, before } => record(out, "Progress", &[("stage", stage), ("before", before)]),
         SpecKind::Termination => variant(out, "Termination", &[]),
-        SpecKind::Helper => variant(out, "Helper", &[]),
+        SpecKind::Sometimes | SpecKind::RestartLimit | SpecKind::Helper => variant(out, "Helper", &[]),
     };
     [] Speaks: |speaks, out| out.push_str(match speaks {
         Speaks::State => "State", Speaks::Step => "Step", Speaks::Heard => "Heard", Speaks::StateHeard => "StateHeard",

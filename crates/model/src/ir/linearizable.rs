@@ -3,7 +3,7 @@
 //! The property `linearizable` is about a whole run, which no formula can state. So each tool asks
 //! [`Algorithm::linearizable`] for it, and judges the run in addition to the formula.
 
-use super::local::REFUSES;
+use super::reserved::REFUSES;
 use super::{Algorithm, ExprNode, Function, Speaks, SpecText};
 
 const OBJECT: &str = "Linearizable";

@@ -1,7 +1,7 @@
 //! An algorithm whose sorts cover the language, for the tests of inference and interpreter.
 
 use heardof_model::ir::text::parse_functions;
-use heardof_model::ir::{Algorithm, Field, Round, Sort};
+use heardof_model::ir::{Algorithm, Field, Round, Sort, Surroundings};
 
 /// State `P { x: V, vote: Option<V>, seen: Set<Pid>, log: Map<Phase, V>, kind: Kind }` with
 /// `V = u64`, messages `(V, Option<Phase>)`, parameters `Q { f: usize, first: Pid }`, requests
@@ -61,5 +61,10 @@ pub(super) fn of_values(v: Sort) -> Algorithm {
         .expect("functions"),
         specs: vec![],
         problems: vec![],
+        own_types: vec![],
+        imported_types: vec![],
+        components: vec![],
+        adversary: None,
+        surroundings: Surroundings::default(),
     }
 }

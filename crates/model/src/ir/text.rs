@@ -12,13 +12,15 @@
 //!           | (struct NAME ((FIELD EXPR)*)) | (struct NAME ((FIELD EXPR)*) EXPR)        the second has a base: `..base`
 //!           | (variant NAME ((FIELD EXPR)*))                                            FIELD is 0, 1, .. for tuple-like ones
 //!           | (if EXPR EXPR EXPR) | (letc PAT EXPR) | (match EXPR ARM*) | (block EXPR*) | (let PAT EXPR) | (set EXPR EXPR)
-//!           | (ascribe STRING EXPR) | (ascribe-variable NAME STRING EXPR)               written types; calls with reserved names
+//!           | (ascribe STRING EXPR) | (ascribe-variable NAME STRING EXPR)               written types and marks
+//!           | (for EXPR EXPR) | (for EXPR EXPR EXPR)                                    source, closure, condition to leave
+//!           | (changing EXPR* EXPR)                                                     `&mut` parameters, body
 //! ARM      := (arm PAT EXPR) | (arm PAT EXPR EXPR)                                      the second has a guard: pattern, guard, body
 //! PARAM    := PAT | (typed PAT STRING)
 //! PAT      := _ | NAT | true | false | NAME | (at NAME PAT) | (tp PAT*) | (pv NAME ((FIELD PAT)*)) | (ps NAME ((FIELD PAT)*)) | (or PAT*)
 //! ```
 
-use super::ascription::Ascription;
+use super::ascription::{Ascription, Subject};
 use super::{Arm, Expr, ExprNode, Function, Lambda, Op, Pat, Pos};
 use std::fmt::{self, Write as _};
 
@@ -242,12 +244,16 @@ fn expr(form: &Form) -> Result<Expr, TextError> {
         ("field", [e, name]) => ExprNode::Field(boxed(e)?, name.atom()?.to_string()),
         ("index", [s, i]) => ExprNode::Index(boxed(s)?, boxed(i)?),
         ("call", [name, args @ ..]) => ExprNode::Call(name.atom()?.to_string(), exprs(args)?),
-        ("ascribe", [Form::Str { text, .. }, e]) => {
-            Ascription { variable: None, written: text }.around(expr(e)?)
+        ("ascribe", [text, e]) => ascription(Subject::Value, text)?.around(expr(e)?),
+        ("ascribe-variable", [name, text, e]) => {
+            ascription(Subject::parse(name.atom()?), text)?.around(expr(e)?)
         }
-        ("ascribe-variable", [name, Form::Str { text, .. }, e]) => {
-            Ascription { variable: Some(name.atom()?), written: text }.around(expr(e)?)
-        }
+        ("for", [source, body, until @ ..]) if until.len() < 2 => ExprNode::For {
+            source: boxed(source)?,
+            body: boxed(body)?,
+            until: until.first().map(boxed).transpose()?,
+        },
+        ("changing", [changed @ .., body]) => ExprNode::Changing(exprs(changed)?, boxed(body)?),
         ("method", [name, e, args @ ..]) => {
             ExprNode::Method(name.atom()?.to_string(), boxed(e)?, exprs(args)?)
         }
@@ -286,6 +292,13 @@ fn expr(form: &Form) -> Result<Expr, TextError> {
         }
     };
     Ok(Expr { node, at: *head })
+}
+
+fn ascription(subject: Subject, form: &Form) -> Result<Ascription, TextError> {
+    match form {
+        Form::Str { text, .. } if let Some(parsed) = Ascription::parse(subject, text) => Ok(parsed),
+        _ => fail(form.at(), "a type or a mark, in quotes"),
+    }
 }
 
 fn arm(form: &Form) -> Result<Arm, TextError> {
@@ -387,15 +400,15 @@ fn write_expr(out: &mut String, e: &Expr) {
             let _ = write!(out, " {name})");
         }
         ExprNode::Index(a, b) => list("index", &[], &[a, b]),
-        ExprNode::Call(name, _) => match Ascription::of(&e.node) {
-            Some((Ascription { variable: None, written }, inner)) => {
-                list("ascribe", &[&quote(written)], &[inner])
+        ExprNode::Call(name, _) => list("call", &[name], &e.children()),
+        ExprNode::Ascribe(ascription, inner) => match ascription.text() {
+            (Subject::Value, text) => list("ascribe", &[&quote(&text)], &[inner]),
+            (subject, text) => {
+                list("ascribe-variable", &[&subject.to_string(), &quote(&text)], &[inner])
             }
-            Some((Ascription { variable: Some(name), written }, inner)) => {
-                list("ascribe-variable", &[name, &quote(written)], &[inner])
-            }
-            None => list("call", &[name], &e.children()),
         },
+        ExprNode::For { .. } => list("for", &[], &e.children()),
+        ExprNode::Changing(..) => list("changing", &[], &e.children()),
         ExprNode::Method(name, ..) => list("method", &[name], &e.children()),
         ExprNode::Op(op, a, b) => list("op", &[op.symbol()], &[a, b]),
         ExprNode::Not(e) => list("not", &[], &[e]),
@@ -479,6 +492,9 @@ mod tests {
              (arm _ (call silent)))",
             "(lam ((typed v \"&V\") (tp _ (at k 3))) (index s v))",
             "(struct Self ((x input) (decision (variant None ()))))",
+            "(changing v (for v (lam (x) (ascribe-variable closure-0 \"u8\" x)) done))",
+            "(ascribe-variable 1 \".opaque\" (ascribe \".as_ref!\" (ascribe \".literal-2\" \
+             (ascribe \".&mut-part\" (ascribe-variable x \"u8\" 0)))))",
             "(struct Leader ((first q)) (method parameters ctx))",
             "(block (let (ps Thresholds ((t t) (e _))) (method parameters ctx)) (letc (or 1 2) \
              (tuple)))",
@@ -502,6 +518,7 @@ mod tests {
             ("(", 1),
             (")", 0),
             ("(lam x y)", 5),
+            ("(ascribe-variable x \".opaque\" 1)", 20),
             ("\"abc", 0),
             ("(op@x > 1 2)", 1),
         ] {

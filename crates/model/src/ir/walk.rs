@@ -10,13 +10,18 @@ impl Expr {
             ExprNode::Field(e, _)
             | ExprNode::Not(e)
             | ExprNode::LetCond(_, e)
-            | ExprNode::Let(_, e) => vec![e],
+            | ExprNode::Let(_, e)
+            | ExprNode::Ascribe(_, e) => vec![e],
             ExprNode::Index(a, b) | ExprNode::Op(_, a, b) | ExprNode::Set(a, b) => vec![a, b],
             ExprNode::Call(_, es) | ExprNode::Tuple(es) | ExprNode::Block(es) => {
                 es.iter().collect()
             }
             ExprNode::Method(_, e, es) => std::iter::once(&**e).chain(es).collect(),
             ExprNode::Lambda(l) => vec![&l.body],
+            ExprNode::For { source, body, until } => {
+                [&**source, body].into_iter().chain(until.as_deref()).collect()
+            }
+            ExprNode::Changing(changed, body) => changed.iter().chain([&**body]).collect(),
             ExprNode::Struct(_, fs, base) => {
                 fs.iter().map(|(_, e)| e).chain(base.as_deref()).collect()
             }
@@ -35,13 +40,18 @@ impl Expr {
             ExprNode::Field(e, _)
             | ExprNode::Not(e)
             | ExprNode::LetCond(_, e)
-            | ExprNode::Let(_, e) => vec![e],
+            | ExprNode::Let(_, e)
+            | ExprNode::Ascribe(_, e) => vec![e],
             ExprNode::Index(a, b) | ExprNode::Op(_, a, b) | ExprNode::Set(a, b) => vec![a, b],
             ExprNode::Call(_, es) | ExprNode::Tuple(es) | ExprNode::Block(es) => {
                 es.iter_mut().collect()
             }
             ExprNode::Method(_, e, es) => std::iter::once(&mut **e).chain(es).collect(),
             ExprNode::Lambda(l) => vec![&mut l.body],
+            ExprNode::For { source, body, until } => {
+                [&mut **source, body].into_iter().chain(until.as_deref_mut()).collect()
+            }
+            ExprNode::Changing(changed, body) => changed.iter_mut().chain([&mut **body]).collect(),
             ExprNode::Struct(_, fs, base) => {
                 fs.iter_mut().map(|(_, e)| e).chain(base.as_deref_mut()).collect()
             }

@@ -43,10 +43,8 @@ const OPPOSITES: [(Operation, Operation); 10] = {
 };
 
 pub(super) fn propose(e: &Expr, scope: &Scope<'_>, out: &mut Vec<Change>) {
-    if let ExprNode::Call(name, args) = &e.node
-        && name == crate::surface::FOR
-    {
-        return repetition(name, args, out);
+    if let ExprNode::For { source, body, until } = &e.node {
+        return repetition(source, body, until.is_some(), out);
     }
     let Some(op) =
         scope.builtin(e).map(Operation::Primitive).or(scope.derived(e).map(Operation::Derived))
@@ -140,19 +138,15 @@ fn off_by_one(e: &Expr, k: usize, what: &str, out: &mut Vec<Change>) {
     }
 }
 
-/// A loop has its source, its body, and perhaps the condition that ends it.
-fn repetition(name: &str, args: &[Expr], out: &mut Vec<Change>) {
-    let until = |condition: Option<bool>| {
-        let args = args
-            .iter()
-            .take(2)
-            .cloned()
-            .chain(condition.map(|truth| Expr::new(ExprNode::Bool(truth))));
-        ExprNode::Call(name.into(), args.collect())
+fn repetition(source: &Expr, body: &Expr, may_end_early: bool, out: &mut Vec<Change>) {
+    let until = |condition: Option<bool>| ExprNode::For {
+        source: Box::new(source.clone()),
+        body: Box::new(body.clone()),
+        until: condition.map(|truth| boxed(ExprNode::Bool(truth))),
     };
     out.push(change("loop", "drop", "a loop is dropped", ExprNode::Unit));
     out.push(change("loop", "once", "a loop ends after its first iteration", until(Some(true))));
-    if args.len() > 2 {
+    if may_end_early {
         out.push(change("loop", "to the end", "a loop is not left early", until(None)));
     }
 }

@@ -10,8 +10,7 @@ use super::Cause;
 use super::arguments::{Argument, general, is_numeric};
 use heardof_core::Sort;
 use heardof_core::ir::ascription::Ascription;
-use heardof_core::ir::components::Component;
-use heardof_core::ir::local::COMPONENT;
+use heardof_core::ir::encoding::ascription_prefix;
 use heardof_core::ir::sorts::{Ty, spell_out_types};
 use heardof_core::ir::typed::Typed;
 use heardof_core::ir::{Algorithm, Expr, ExprNode};
@@ -36,7 +35,7 @@ pub(super) enum Spelling {
 pub(super) fn identify(algorithm: &Algorithm) -> (u64, Vec<Generic>) {
     let mut parts = parts(algorithm, Spelling::Inferred);
     let mut generics = vec![];
-    for (name, bounds, sort) in algorithm.type_parameters() {
+    for (name, bounds, sort) in &algorithm.generics {
         if *sort == general(bounds) {
             generics.push(Generic { name: name.clone(), places: places(&mut parts, sort) });
         }
@@ -53,7 +52,7 @@ pub(super) fn compare(
 ) -> Result<(), Cause> {
     let mut replacements = vec![];
     let mut mismatch = Cause::Edited;
-    for (name, bounds, linked) in algorithm.type_parameters() {
+    for (name, bounds, linked) in &algorithm.generics {
         let general = general(bounds);
         match generics.iter().find(|generic| generic.name == *name) {
             _ if *linked == general => {}
@@ -97,7 +96,7 @@ fn parts(algorithm: &Algorithm, spelling: Spelling) -> Vec<Algorithm> {
     if spelling == Spelling::Inferred {
         spell_out_types(&mut own);
     }
-    own.generics.retain(|(name, ..)| name != COMPONENT);
+    own.components.clear();
     for_each_expression(&mut own, &mut |e| {
         if let ExprNode::Lambda(closure) = &mut e.node {
             closure.sorts.clear();
@@ -105,7 +104,7 @@ fn parts(algorithm: &Algorithm, spelling: Spelling) -> Vec<Algorithm> {
     });
 
     let mut all = vec![own];
-    for component in Component::all(algorithm) {
+    for component in &algorithm.components {
         all.extend(parts(&component.algorithm, spelling));
     }
     all
@@ -126,14 +125,16 @@ fn places(parts: &mut [Algorithm], wanted: &Sort) -> Vec<usize> {
     let mut places = vec![];
     let mut next = 0;
     for part in parts {
-        let mut pending = declared_sorts(part);
+        let mut adversary = Sort::Unit;
+        let mut pending = declared_sorts(part, &mut adversary);
         while let Some(sort) = pending.pop() {
             places.extend((sort == wanted).then_some(next));
             next += 1;
             pending.extend(inner_sorts(sort));
         }
 
-        for_each_written_type(part, &mut |text| {
+        for_each_written_type(part, &mut |skipped, text| {
+            next += skipped;
             places.extend(text.match_indices(&name).map(|(offset, _)| next + offset));
             next += text.len();
         });
@@ -157,7 +158,8 @@ fn replaced(parts: &[Algorithm], replacements: &[Replacement<'_>]) -> Vec<Algori
     let at = |place: usize| replacements.iter().filter(move |each| each.places.contains(&place));
     let mut next = 0;
     for part in &mut parts {
-        let mut pending = declared_sorts(part);
+        let mut adversary = Sort::Unit;
+        let mut pending = declared_sorts(part, &mut adversary);
         while let Some(sort) = pending.pop() {
             if let Some(found) = at(next).find(|each| each.linked == sort) {
                 sort.clone_from(&found.new);
@@ -168,7 +170,8 @@ fn replaced(parts: &[Algorithm], replacements: &[Replacement<'_>]) -> Vec<Algori
             }
         }
 
-        for_each_written_type(part, &mut |text| {
+        for_each_written_type(part, &mut |skipped, text| {
+            next += skipped;
             let old = std::mem::take(text);
             let mut rest = old.as_str();
             while let Some(first) = rest.chars().next() {
@@ -198,10 +201,24 @@ fn written(sort: &Sort) -> String {
     Ty::of(sort).to_string()
 }
 
-fn declared_sorts(algorithm: &mut Algorithm) -> Vec<&mut Sort> {
-    let Algorithm { generics, state, fields, parameters, request, input, rounds, .. } = algorithm;
+/// In the order of the encoding, which has one more sort for a declared `adversary`.
+fn declared_sorts<'a>(algorithm: &'a mut Algorithm, adversary: &'a mut Sort) -> Vec<&'a mut Sort> {
+    let adversary = algorithm.adversary.is_some().then_some(adversary);
+    let Algorithm {
+        generics,
+        own_types,
+        imported_types,
+        state,
+        fields,
+        parameters,
+        request,
+        input,
+        rounds,
+        ..
+    } = algorithm;
     let mut sorts = vec![state, parameters, request, input];
     sorts.extend(generics.iter_mut().map(|(.., sort)| sort));
+    sorts.extend(adversary.into_iter().chain(own_types).chain(imported_types));
     sorts.extend(fields.iter_mut().map(|field| &mut field.sort));
     sorts.extend(rounds.iter_mut().map(|round| &mut round.message));
     sorts
@@ -224,15 +241,15 @@ fn node_count(sort: &mut Sort) -> usize {
     1 + inner_sorts(sort).into_iter().map(node_count).sum::<usize>()
 }
 
-fn for_each_written_type(algorithm: &mut Algorithm, change: &mut dyn FnMut(&mut String)) {
-    for_each_expression(algorithm, &mut |e| match &mut e.node {
-        ExprNode::Call(name, _) if Ascription::named(name).is_some() => change(name),
-        _ => {}
+/// `change` also gets the number of bytes that the encoding has before the type.
+fn for_each_written_type(algorithm: &mut Algorithm, change: &mut dyn FnMut(usize, &mut String)) {
+    for_each_expression(algorithm, &mut |e| {
+        if let ExprNode::Ascribe(Ascription::Type(subject, written), _) = &mut e.node {
+            change(ascription_prefix(subject).len(), written);
+        }
     });
 }
 
 fn for_each_expression(algorithm: &mut Algorithm, change: &mut dyn FnMut(&mut Expr)) {
-    for body in algorithm.all_functions_mut().filter_map(|function| function.body.as_mut().ok()) {
-        body.walk_mut(change);
-    }
+    algorithm.bodies_mut().for_each(|body| body.walk_mut(change));
 }

@@ -1,9 +1,10 @@
-//! The file of proof records, format `proof 1`. Each `algorithm` line begins a record.
+//! The file of proof records, format `proof 2`. Each `algorithm` line begins a record.
 //!
 //! ```text
-//! proof 1
+//! proof 2
 //!
 //! algorithm replicated_log
+//! prover 2
 //! surroundings 3 89abcdef01234567
 //! command heardof prove src/algorithm.rs --record
 //! fingerprint 5c0de1f2a3b4c5d6
@@ -19,7 +20,9 @@ use super::source::Generic;
 use super::{Record, SURROUNDINGS_VERSION, Surroundings};
 use std::fmt;
 
-const HEADER: &str = "proof 1";
+const HEADER: &str = "proof 2";
+/// The first format is the same without the line `prover`.
+const HEADERS: [&str; 2] = ["proof 1", HEADER];
 
 /// The records of one file, at most one for each name.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -29,7 +32,7 @@ pub struct Records(Vec<Record>);
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum FormatError {
-    /// It has no line `proof 1`: it is another kind of file, or has a later format.
+    /// It has no line `proof 2`: it is another kind of file, or has a later format.
     Header,
     /// The line with this number is damaged.
     Line(usize),
@@ -45,8 +48,9 @@ impl Records {
         let lines = (1..).zip(text.lines().map(str::trim));
         let lines = Vec::from_iter(lines.filter(|(_, l)| !l.is_empty() && !l.starts_with('#')));
         match lines.first() {
-            None | Some((_, HEADER)) => {}
-            Some((number, _)) if lines.iter().any(|(_, line)| *line == HEADER) => {
+            None => {}
+            Some((_, line)) if HEADERS.contains(line) => {}
+            Some((number, _)) if lines.iter().any(|(_, line)| HEADERS.contains(line)) => {
                 return Err(FormatError::Line(*number));
             }
             Some(_) => return Err(FormatError::Header),
@@ -76,6 +80,7 @@ impl Records {
                 record.surroundings =
                     Some(Surroundings { version, digests: digests.collect::<Option<_>>()? });
             }
+            "prover" => record.prover = Some(value.parse().ok()?),
             "command" => record.command = value.into(),
             "fingerprint" => record.fingerprint = u64::from_str_radix(value, 16).ok()?,
             "digest" => record.digest = u64::from_str_radix(value, 16).ok()?,
@@ -121,6 +126,7 @@ impl fmt::Display for Records {
         writeln!(f, "{HEADER}\n# Written by `heardof prove`. Commit it with the source.")?;
         for record in &self.0 {
             writeln!(f, "\nalgorithm {}", record.algorithm)?;
+            record.prover.iter().try_for_each(|version| writeln!(f, "prover {version}"))?;
             if let Some(Surroundings { version, digests }) = &record.surroundings {
                 let digests = String::from_iter(digests.iter().map(|each| format!(" {each:016x}")));
                 writeln!(f, "surroundings {version}{digests}")?;

@@ -166,9 +166,10 @@ impl<'a> Plan<'a> {
             // A helper is compared as a part of the functions that call it. Nothing calls the
             // clauses of a contract.
             Source::Spec { spec, .. }
-                if self.algorithm.specs[spec].kind == SpecKind::Helper
-                    && !self.algorithm.specs[spec].is_restart_limit()
-                    && !is_generated(&self.algorithm.specs[spec].name) =>
+                if matches!(
+                    self.algorithm.specs[spec].kind,
+                    SpecKind::Helper | SpecKind::Sometimes
+                ) && !is_generated(&self.algorithm.specs[spec].name) =>
             {
                 return None;
             }

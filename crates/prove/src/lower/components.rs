@@ -15,6 +15,7 @@ use crate::name::Topic;
 use crate::origin::Origin;
 use crate::requirement::{COMPONENT, Subject, claims};
 use crate::term::Term;
+use heardof_core::ir::components::is_read_by;
 use heardof_core::ir::components::{Clause, Contract};
 use heardof_core::ir::growth::Growth;
 use heardof_core::ir::{EVENTUALLY_ALWAYS, Speaks, SpecKind};
@@ -81,7 +82,7 @@ impl<'a> Assembly<'a> {
 
     /// Whether `input` may depend on the field of its own component.
     fn input_reads_state(&self, contract: &Contract) -> bool {
-        contract.component.is_read_by(self.algorithm, &[&contract.component.member("input")])
+        is_read_by(&contract.component, self.algorithm, &[&contract.component.member("input")])
     }
 
     /// `input`, `parameters` and `keys` are defined before the first round of their component.

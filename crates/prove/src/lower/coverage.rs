@@ -3,7 +3,7 @@
 use super::conditions::Assembly;
 use crate::requirement::{Subject, claims};
 use heardof_core::ir::adversary::Extension;
-use heardof_core::ir::local::REFUSES;
+use heardof_core::ir::reserved::REFUSES;
 use heardof_core::ir::{Boundary, SpecKind, calls};
 use heardof_core::typed::Typed;
 

@@ -104,7 +104,7 @@ impl<'a> Assembly<'a> {
         match &self.algorithm.specs[spec].kind {
             // A helper is a part of the function that calls it, and `#[sometimes]` is left to the
             // checker.
-            SpecKind::Helper => {}
+            SpecKind::Helper | SpecKind::Sometimes | SpecKind::RestartLimit => {}
             SpecKind::Resilience => self.owe_all(spec, name, When::At(Place::HERE), &mut |all| {
                 if injected(Bug::ResilienceAssumed) { all.draft(0) } else { Draft::default() }
             }),
@@ -300,8 +300,8 @@ impl<'a> Assembly<'a> {
     /// reason.
     pub(super) fn without_formula(&mut self) {
         let algorithm = self.algorithm;
-        for spec in
-            (0..algorithm.specs.len()).filter(|spec| !algorithm.source.specs[*spec].is_sometimes())
+        for spec in (0..algorithm.specs.len())
+            .filter(|spec| algorithm.specs[*spec].kind != SpecKind::Sometimes)
         {
             // A clause of a contract is reported where a condition needs it.
             if is_generated(self.name(spec)) {

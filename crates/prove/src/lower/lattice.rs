@@ -30,7 +30,7 @@ pub(crate) fn lattices(algorithm: &Algorithm) -> Vec<Data> {
     let is_lattice = |(_, bounds, _): &&(String, String, Data)| {
         bounds.split(|c: char| !c.is_alphanumeric()).any(|b| b == "JoinSemilattice")
     };
-    algorithm.type_parameters().filter(is_lattice).map(|(.., sort)| sort.clone()).collect()
+    algorithm.generics.iter().filter(is_lattice).map(|(.., sort)| sort.clone()).collect()
 }
 
 impl World<'_> {

@@ -11,8 +11,8 @@ use super::symbols::Symbols;
 use super::value::{Fit, Value};
 use super::world::{Lowered, World};
 use crate::term::{Term, Terms};
+use heardof_core::ir::Component;
 use heardof_core::ir::Pos;
-use heardof_core::ir::components::Component;
 use heardof_core::typed::Round;
 
 /// The default is that of a round which gives no requests to a component.

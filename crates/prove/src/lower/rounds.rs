@@ -20,8 +20,9 @@ use super::symbols::{Equation, Symbols};
 use super::value::Value;
 use super::world::{Lowered, World};
 use crate::term::{Sort, Term, TermNode, Terms};
+use heardof_core::ir::Component;
 use heardof_core::ir::Pos;
-use heardof_core::ir::components::{Component, Contract};
+use heardof_core::ir::components::Contract;
 use heardof_core::typed::{Effects, Function, Round};
 
 /// A round as formulas.

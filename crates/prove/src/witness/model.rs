@@ -8,7 +8,7 @@ use crate::crosscheck::Sampler;
 use crate::lower::liveness::CONSECUTIVE_PHASES;
 use crate::requirement::claims;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::components::Component;
+use heardof_core::ir::Component;
 use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, Speaks, SpecKind, SpecText, schedule};
 use heardof_core::machine::{Machine, Subject};
 use heardof_core::round::{Act, Round};
@@ -105,7 +105,7 @@ fn good_stages(algorithm: &Algorithm) -> Vec<usize> {
         |spec: &SpecText| spec.kind == SpecKind::Termination && claims(algorithm, spec);
     if stages.is_empty()
         && algorithm.specs.iter().any(terminates)
-        && let Some(slowest) = Component::all(algorithm).iter().map(phases_to_terminate).max()
+        && let Some(slowest) = algorithm.components.iter().map(phases_to_terminate).max()
     {
         return vec![1; slowest];
     }

@@ -56,14 +56,6 @@ pub struct Marked {
     pub text: Lowered,
 }
 
-impl Marked {
-    /// The name under which it is registered. That of a `#[restart_limit]` has a prefix.
-    pub fn registered_name(&self) -> String {
-        let prefix = if self.mark.is_restart_limit() { "restart_limit:" } else { "" };
-        format!("{prefix}{}", self.sig.ident.unraw())
-    }
-}
-
 /// A function of a block without its marks.
 struct Part {
     sig: Signature,

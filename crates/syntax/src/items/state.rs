@@ -127,8 +127,16 @@ fn fields(input: &DeriveInput, errors: &mut Errors) -> Vec<StateField> {
     out
 }
 
-/// The fields that the tools fill, each with its mark: `restarts`, or `sent` and a round.
-pub fn filled_fields(input: &DeriveInput) -> Vec<(String, String)> {
+/// The mark of a field that the tools fill.
+pub enum Filling {
+    /// `#[sent(..)]`, with the name of the round.
+    Sent(String),
+    /// `#[restarts]`
+    Restarts,
+}
+
+/// The fields that the tools fill, each with its mark.
+pub fn filled_fields(input: &DeriveInput) -> Vec<(String, Filling)> {
     let Data::Struct(data) = &input.data else { return vec![] };
 
     // `state` reports the errors.
@@ -139,8 +147,8 @@ pub fn filled_fields(input: &DeriveInput) -> Vec<(String, String)> {
     data.fields.iter().filter_map(filled).collect()
 }
 
-fn filling(attrs: &[Attribute], errors: &mut Errors) -> Option<String> {
-    let mut mark = marked(attrs, "restarts", errors).then(|| "restarts".to_string());
+fn filling(attrs: &[Attribute], errors: &mut Errors) -> Option<Filling> {
+    let mut mark = marked(attrs, "restarts", errors).then_some(Filling::Restarts);
     for attr in attrs.iter().filter(|attr| is_called(attr, "sent")) {
         if mark.is_some() {
             errors.add(attr, "a field records one thing", "add a field for this mark");
@@ -148,7 +156,7 @@ fn filling(attrs: &[Attribute], errors: &mut Errors) -> Option<String> {
 
         let path = attr.parse_args::<syn::Path>().ok();
         match path.as_ref().and_then(|path| path.segments.last()) {
-            Some(round) => mark = Some(format!("sent {}", round.ident.unraw())),
+            Some(round) => mark = Some(Filling::Sent(round.ident.unraw().to_string())),
             None => errors.add(attr, "`#[sent]` takes one round", "write `#[sent(Propose)]`"),
         }
     }

@@ -197,7 +197,7 @@ impl Lower<'_> {
             "loop" => {
                 let iteration = new("scope", &label.word, take(&mut node.parts[1].parts));
                 node.parts[1].parts.push(iteration);
-                *node = new("call", "$for", take(&mut node.parts));
+                *node = new("for", "", take(&mut node.parts));
             }
             _ => {}
         }

@@ -70,7 +70,7 @@ impl Exits {
         tagged(name, self.id)
     }
 
-    /// `$for`, and after it the exits that leave its body.
+    /// The loop, and after it the exits that leave its body.
     fn repeat(&mut self, Tree { at, word: label, mut parts, .. }: Tree) -> Tree {
         let mut body = parts[1].parts.remove(0);
         let flags =
@@ -79,7 +79,7 @@ impl Exits {
         parts.extend(
             flags.iter().map(Flag::is_set).reduce(|a, b| Tree::new("op", &at, "||", vec![a, b])),
         );
-        let statements = self.with_flags(&flags, Tree::new("call", &at, "$for", parts));
+        let statements = self.with_flags(&flags, Tree::new("for", &at, "", parts));
         block(&at, statements)
     }
 

@@ -5,7 +5,7 @@
 //! types,
 //!
 //! ```text
-//! (fn bump (k __argument1) (call $mut k (block (let (tp a _) __argument1) ..)))
+//! (fn bump (k __argument1) (changing k (block (let (tp a _) __argument1) ..)))
 //! ```
 
 use super::{Item, Lower, Sibling, Variable, types};
@@ -114,7 +114,7 @@ impl Lower<'_> {
         }
         if !changed.is_empty() {
             self.refuse_mutable_result(sig);
-            text = list("call", at, ["$mut".to_string()].into_iter().chain(changed).chain([text]));
+            text = list("changing", at, changed.into_iter().chain([text]));
         }
         for (k, input) in sig.inputs.iter().enumerate().filter(|_| self.rules.item == Item::Helper)
         {

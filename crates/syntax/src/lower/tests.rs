@@ -516,11 +516,11 @@ fn exits_become_branches() {
     );
     round(
         "for k in mailbox { if k { continue; } p.x = k; }",
-        "(call $for mailbox (lam (k) (if k (unit) (set (field p x) k))))",
+        "(for mailbox (lam (k) (if k (unit) (set (field p x) k))))",
     );
     round(
         "for k in mailbox { if k { return false; } } true",
-        "(block (let done false) (call $for mailbox (lam (k) (if k (set done true) (unit))) done) \
+        "(block (let done false) (for mailbox (lam (k) (if k (set done true) (unit))) done) \
          (if done false true))",
     );
     round(

@@ -217,7 +217,8 @@ impl<'a> Reader<'a> {
             tree.parts.push(self.tree());
         }
         tree.word = match head {
-            "unit" | "index" | "not" | "tuple" | "if" | "match" | "block" | "set" => String::new(),
+            "unit" | "index" | "not" | "tuple" | "if" | "match" | "block" | "set" | "for"
+            | "changing" => String::new(),
             "ascribe-variable" => format!("{} {}", self.form(), self.form()),
             _ => self.form().to_string(),
         };

@@ -19,8 +19,12 @@ pub enum MarkKind {
     Resilience,
     /// `#[safety]`
     Safety,
-    /// `#[property]`; also `#[sometimes]` and `#[restart_limit]`: see [`Mark::is_helper`]
+    /// `#[property]`
     Property,
+    /// `#[sometimes]`
+    Sometimes,
+    /// `#[restart_limit]`
+    RestartLimit,
     /// `#[lemma(rounds(A, B))]`; no rounds: all
     Lemma(Vec<Path>),
     /// `#[termination]`
@@ -57,23 +61,6 @@ pub struct Mark {
     pub name: Ident,
     /// What it says.
     pub kind: MarkKind,
-}
-
-impl Mark {
-    /// Whether it is `#[sometimes]`. [`MarkKind`] is frozen and has no variant for it.
-    pub fn is_sometimes(&self) -> bool {
-        self.name == "sometimes"
-    }
-
-    /// Whether it is `#[restart_limit]`.
-    pub fn is_restart_limit(&self) -> bool {
-        self.name == "restart_limit"
-    }
-
-    /// Whether the IR has its function as a helper with a reserved name.
-    pub fn is_helper(&self) -> bool {
-        self.is_sometimes() || self.is_restart_limit()
-    }
 }
 
 /// The highest stage of progress. Every stage up to the highest that is written costs the tools a
@@ -281,7 +268,9 @@ fn assemble(name: &Ident, attr: &Attribute, words: Vec<Word>) -> syn::Result<Mar
                 "`progress` without a stage\nhelp: write `#[progress(stage = 1)]`",
             ));
         }
-        ("property" | "sometimes" | "restart_limit", ..) => MarkKind::Property,
+        ("property", ..) => MarkKind::Property,
+        ("sometimes", ..) => MarkKind::Sometimes,
+        ("restart_limit", ..) => MarkKind::RestartLimit,
         ("lemma", ..) => MarkKind::Lemma(rounds),
         ("safety", ..) => MarkKind::Safety,
         ("initial", ..) => MarkKind::Initial,

@@ -93,7 +93,7 @@ fn without_written_types(algorithm: &Algorithm) -> Algorithm {
     let mut algorithm = algorithm.clone();
     for body in algorithm.all_functions_mut().filter_map(|function| function.body.as_mut().ok()) {
         body.walk_mut(&mut |expression| {
-            if !std::ptr::eq(expression.unascribed(), expression) {
+            if expression.is_ascription() {
                 *expression = expression.unascribed().clone();
             }
             // These are inferred from the written types.

@@ -489,6 +489,11 @@ impl Generator {
             Type::Bool => Ty::Bool,
             Type::Usize => Ty::USIZE,
             Type::U32
+            | Type::U64
+            | Type::U128
+            | Type::Duration
+            | Type::Ordering
+            | Type::Result(..)
             | Type::Seq(_)
             | Type::Iter(_)
             | Type::Pair(..)

@@ -10,7 +10,6 @@ use crate::scenario::findings::{Role, role};
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
 use crate::scenario::step::Frame;
-use heardof_core::ir::components::Component;
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Machine, Pid};
@@ -103,7 +102,7 @@ struct Column<'a> {
 
 impl<'a> Column<'a> {
     fn all(algorithm: &Algorithm, states: &'a [Datum]) -> Vec<Column<'a>> {
-        let components = Component::all(algorithm);
+        let components = &algorithm.components;
         let mut columns = vec![];
         for field in algorithm.fields.iter().map(|field| field.name) {
             let mut keys = BTreeSet::new();
