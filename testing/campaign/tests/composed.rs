@@ -23,17 +23,17 @@ fn no_run_violates_a_proved_composition() {
 #[test]
 #[ignore = "slow"]
 fn no_run_violates_an_algorithm_that_is_proved_apart_from_its_object() {
-    assert_agreement("objects", object_source, Agreement::Violated);
+    assert_agreement("objects", object_source);
 }
 
 #[test]
 #[ignore = "slow"]
 fn no_run_violates_a_proved_component_with_its_own_requests() {
-    assert_agreement("requests", request_source, Agreement::StoppedByRequirement);
+    assert_agreement("requests", request_source);
 }
 
-/// Some sources must be proved, and some must be `wrong` in this way.
-fn assert_agreement(kind: &str, source: fn(u64) -> String, wrong: Agreement) {
+/// Some sources must be proved, and some violated.
+fn assert_agreement(kind: &str, source: fn(u64) -> String) {
     let Ok(mut composer) = Composer::new().map_err(not_tested) else { return };
     let mut found = vec![];
     for seed in 0..40 {
@@ -43,7 +43,7 @@ fn assert_agreement(kind: &str, source: fn(u64) -> String, wrong: Agreement) {
         }));
     }
 
-    for wanted in [Agreement::Proved, wrong] {
+    for wanted in [Agreement::Proved, Agreement::Violated] {
         assert!(found.contains(&wanted), "no case is {wanted:?}: {found:?}");
     }
 }
