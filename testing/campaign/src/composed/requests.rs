@@ -1,7 +1,7 @@
 //! Random components with narrow numbers, to which the outer algorithm gives their own requests.
 //!
 //! Example: the component computes `p.total += *amount`, and the outer algorithm asks for
-//! `u64::MAX`. The component's proof assumes a size of its requests, and the checker does not.
+//! the largest number. The component's proof assumes a size of its requests, and the checker does not.
 
 use crate::dice::Dice;
 
@@ -11,7 +11,7 @@ const NUMBERS: [&str; 5] = ["u8", "u16", "u32", "u64", "u64"];
 const USES: [&str; 9] = [
     "p.total += *amount;",
     "p.total = *amount + 1;",
-    "p.total = *amount * 2;",
+    "p.total = *amount * 4;",
     "p.total = more(*amount);",
     "p.total = p.total.saturating_add(*amount);",
     "p.total = more((*amount).min(3));",
@@ -22,14 +22,14 @@ const USES: [&str; 9] = [
 
 /// What the outer algorithm supplies as the input and as the request.
 const SUPPLIES: [&str; 7] =
-    ["1", "NUMBER::MAX", "p.amount", "p.amount.min(5)", "p.amount % 4", "p.given", "p.amount / 2"];
+    ["1", "LARGEST", "p.amount", "p.amount.min(5)", "p.amount % 4", "p.given", "p.amount / 2"];
 
 /// How the amount changes after each round.
 const CHANGES: [&str; 5] = [
     "",
-    "p.amount = NUMBER::MAX;",
+    "p.amount = LARGEST;",
     "p.amount = p.amount.saturating_add(1);",
-    "p.amount = p.amount.saturating_mul(NUMBER::MAX / 2);",
+    "p.amount = p.amount.saturating_mul(LARGEST / 2);",
     "p.amount = p.amount.wrapping_sub(3);",
 ];
 
@@ -37,8 +37,8 @@ const CHANGES: [&str; 5] = [
 pub(super) fn file(dice: &mut Dice) -> String {
     let number = *dice.one_of(&NUMBERS);
     let (used, change) = (dice.one_of(&USES), dice.one_of(&CHANGES));
-    let (input, request) = (dice.one_of(&["1", "NUMBER::MAX", "p.given"]), dice.one_of(&SUPPLIES));
-    let given = dice.one_of(&["2", "NUMBER::MAX", "NUMBER::MAX / 2 + 1"]);
+    let (input, request) = (dice.one_of(&["1", "LARGEST", "p.given"]), dice.one_of(&SUPPLIES));
+    let given = dice.one_of(&["2", "LARGEST", "LARGEST / 2 + 1"]);
 
     let text = format!(
         "use heardof::components::*;
@@ -108,5 +108,9 @@ impl Meter {{
 }}
 "
     );
-    text.replace("NUMBER", number)
+
+    // The prover takes no larger literal.
+    let largest =
+        if number == "u64" { format!("{}u64", i64::MAX) } else { format!("{number}::MAX") };
+    text.replace("NUMBER", number).replace("LARGEST", &largest)
 }
