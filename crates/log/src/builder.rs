@@ -84,15 +84,14 @@ impl Builder {
 
     /// Compares the preferred ordering with the file that `heardof prove FILE --record` has written:
     /// `proof(include_bytes!("algorithm.proof"))`. The replica does not start if the algorithm has
-    /// changed since, or is not proved. Without a record it starts, warns with the event `unproved`,
-    /// and sets [`Health::is_unproved`](crate::Health::is_unproved). The algorithms of the catalogue
-    /// need none.
+    /// changed since, is not proved, or has no record. The algorithms of the catalogue need none. A
+    /// stored log that the algorithm already orders opens without one, and warns with `unproved`.
     pub fn proof(mut self, record: impl AsRef<[u8]>) -> Builder {
         self.settings.orderings.set_record(record.as_ref());
         self
     }
 
-    /// With `true`, a [proof record](Builder::proof) that does not cover the algorithm is only a
+    /// With `true`, an algorithm that no [proof record](Builder::proof) covers is only a
     /// warning. This is for experiments: a wrong algorithm can lose writes.
     pub fn allow_unproved(mut self, is_allowed: bool) -> Builder {
         self.settings.orderings.allows_unproved = is_allowed;
@@ -187,7 +186,9 @@ impl Builder {
     ///
     /// The limit does not apply to a client that has a kept request. Another one that begins above
     /// the sequence number 0 has twice the limit. Each command carries the limit of its proposer,
-    /// so replicas may differ; until the [formats](crate::Formats) are final, it has no effect.
+    /// so replicas may differ.
+    ///
+    /// A replica also remembers as many clients that count up after their lifetime has ended.
     pub fn max_request_keys(mut self, keys: usize) -> Builder {
         self.settings.max_request_keys = keys.max(1);
         self

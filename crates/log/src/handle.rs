@@ -247,7 +247,7 @@ impl<S: Replicated> Log<S> {
                 reply.reject(Error::Refused(why.into()), meters);
             }
             Some(keeping) => {
-                let lifetime = keeping.lifetime.as_millis().try_into().unwrap_or(u64::MAX);
+                let lifetime = keeping.lifetime_millis();
                 let tag = Tag {
                     client: &id.client,
                     sequence: id.sequence,

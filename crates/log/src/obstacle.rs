@@ -47,6 +47,10 @@ pub(crate) enum Obstacle {
         index: u64,
         program: ProgramId,
     },
+    /// Its state has differed from another one at this slot, and no majority has shared it since.
+    Dispute {
+        slot: u64,
+    },
     Admission,
     Ordering,
     Commit,
@@ -70,6 +74,7 @@ impl Obstacle {
             Obstacle::Verdict => "verdict",
             Obstacle::Confirmation => "confirmation",
             Obstacle::OtherAnswers { .. } => "rollback",
+            Obstacle::Dispute { .. } => "agreement",
             Obstacle::Admission => "admission",
             Obstacle::Ordering => "ordering",
             Obstacle::Commit => "commit",
@@ -149,6 +154,13 @@ impl fmt::Display for Obstacle {
                 "this program gives other answers than that of the cluster, at index {index} or \
                  shortly before, so it serves nothing; roll back to the earlier program. If the \
                  change is intended, set {ACCEPT_CHANGED_RESULTS}={program}"
+            ),
+            Obstacle::Dispute { slot } => write!(
+                f,
+                "the state of this replica differed from another one's at slot {slot}, and no \
+                 majority shares it, so it serves nothing; start the members that are down, or \
+                 make the program deterministic and recover. See `heardof manual \
+                 recovery#a-replica-has-another-state`"
             ),
             Obstacle::Admission => f.write_str(
                 "the members have not admitted this replica yet; they must reach it, and no other \

@@ -32,7 +32,7 @@ use heardof_core::assumptions::{self, Assumption, Violation, network_predicates}
 use heardof_core::ir::typed::{Effects, Typed};
 use heardof_core::value::{digest_bytes, encoded};
 use heardof_core::{Described, Faults, Value, describe, ir};
-use heardof_node::{LongLived, Unproved, agreed_stream, claims_append_only};
+use heardof_node::{LongLived, Unproved, UnprovedCause, agreed_stream, claims_append_only};
 use proof::Proof;
 use segment::{OrderingId, Support};
 use std::fmt;
@@ -286,6 +286,23 @@ impl Orderings {
         // An accepted ordering may be the one that the log has to leave, so it needs no proof.
         let refusal = self.preferred.unproved().and_then(Unproved::refusal);
         refusal.filter(|_| !self.allows_unproved).map_or(Ok(()), Err)
+    }
+
+    /// Refuses to prefer an algorithm without any record, unless the stored log `has_run` it. Such a
+    /// log has to open, and its members have to restart one at a time.
+    pub(crate) fn check_recorded(
+        &self,
+        has_run: impl Fn(&OrderingId) -> bool,
+    ) -> Result<(), String> {
+        let is_new = self.preferred.algorithm().is_some_and(|(id, _)| !has_run(id));
+        match self.preferred.unproved() {
+            Some(why)
+                if why.cause == UnprovedCause::NoRecord && is_new && !self.allows_unproved =>
+            {
+                Err(format!("{why}; for an experiment, set `Builder::allow_unproved`"))
+            }
+            _ => Ok(()),
+        }
     }
 
     pub(crate) fn find(&self, wanted: &OrderingId) -> Option<&Arc<dyn Algorithm>> {

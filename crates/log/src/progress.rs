@@ -140,6 +140,8 @@ pub struct Health {
     pub verified: Option<u64>,
     /// How many replicas had another state than this one when they last compared.
     pub differing: usize,
+    /// The slot at which its state has differed, while it serves nothing for that reason.
+    pub(crate) dispute: Option<u64>,
     /// The identity of the cluster. `None` until all members have answered at the first start.
     pub cluster: Option<ClusterId>,
     pub(crate) formats: Formats,

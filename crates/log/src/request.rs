@@ -7,10 +7,13 @@ pub(crate) mod blocking;
 pub(crate) mod claim;
 pub(crate) mod clock;
 pub(crate) mod error;
+pub(crate) mod outcome;
 pub(crate) mod pending;
 pub(crate) mod questions;
 pub(crate) mod request_id;
 pub(crate) mod requests;
+pub(crate) mod retained;
+pub(crate) mod service_clock;
 pub(crate) mod version;
 pub(crate) mod waiters;
 

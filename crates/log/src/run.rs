@@ -25,6 +25,7 @@ pub use restore::{RestoreError, Restored};
 pub(crate) use skip::Skip;
 
 use crate::config::settings::Settings;
+use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::machine::InnerMachine;
 use crate::machine::Milestone;
@@ -152,6 +153,9 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
     let _operations = CloseOnDrop(&config.control);
     config.listen.check(own).map_err(ReplicaError::Config)?;
     config.orderings.check().map_err(ReplicaError::Config)?;
+    // A refusal creates no directory.
+    let has_log = || config.storage.as_ref().is_some_and(|directory| Disk::exists(env, directory));
+    config.orderings.check_recorded(|_| has_log()).map_err(ReplicaError::Config)?;
     if let Some(why) = config.orderings.preferred.unproved() {
         config.events.emit(&Event::warn(crate::events::UNPROVED).with("why", why));
     }
@@ -166,6 +170,10 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
 
     let (replica, disk, mut members) =
         admission.open(config, machine).inspect_err(report_removal)?;
+    config
+        .orderings
+        .check_recorded(|id| replica.chain.has_run(id))
+        .map_err(ReplicaError::Config)?;
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);
     let mut directory = admission.directory(config, &parts.0)?;

@@ -115,6 +115,7 @@ use crate::events::Event;
 use crate::machine::{InnerMachine, Milestone, TurnStep};
 use crate::message::Side;
 use crate::meters::Stopwatch;
+use crate::obstacle::Obstacle;
 use crate::ordering::Orderings;
 use crate::ordering::fallback::Fallback;
 use crate::ordering::handover::Handover;
@@ -239,6 +240,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             Beginning::ChangeOfMembers | Beginning::OlderCopy => WarmUp::after_change_of_members(),
         };
         Server {
+            comparison: Comparison::new(env, config, &mut replica),
             operations: Operations::new(config),
             operators: Operators::new(config),
             scout: Scout::new(config, &directory, &members),
@@ -267,7 +269,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             stopwatch: Stopwatch::new(config.meters.clone()),
             members,
             heartbeats: Schedule::default(),
-            comparison: Comparison::default(),
             outgoing: Outgoing::new(config, spool),
             catch_up: CatchUp::new(me.index(), n),
             embedded: None,
@@ -533,6 +534,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         if shutdown.is_draining() || overflow.contains(&client) && !protocol.is_health_check(bytes)
         {
             return Some(0);
+        }
+        if let Some(slot) = replica.dispute().filter(|_| !protocol.is_health_check(bytes)) {
+            out.push((client, protocol.refusal(&Obstacle::Dispute { slot }.to_string())));
+            return None;
         }
         let mut handle = Handle {
             replica,

@@ -20,7 +20,7 @@
 //! | `abandonment` | writes whose clients give up at a member that is cut off |
 //! | `neighbour` | a second cluster at an address of the first |
 //! | `defects`, `state_faults` | errors and wrong results of a state; what may and may not follow from them |
-//! | `absence`, `upgrade` | pauses of hours and days; mixed releases and programs |
+//! | `absence`, `outage`, `upgrade` | pauses of hours and days; retries after as long a downtime; mixed releases and programs |
 //! | `orderings`, `rollout` | the same runs with an algorithm in the place of the slots; changes of it |
 //! | `failing_node`, `fallback` | algorithms that stall, halt or panic; the forced seals that follow |
 //! | `costs`, `thrift` | the syncs of reads and of an idle cluster; the pause when a member shuts down; the frames that a busy leader delays |
@@ -56,6 +56,7 @@ mod operator;
 mod oracle;
 #[cfg(any(test, feature = "canaries"))]
 mod orderings;
+mod outage;
 #[cfg(any(test, feature = "canaries"))]
 mod resources;
 mod restore;

@@ -112,6 +112,12 @@ pub(crate) struct Keeping<A> {
     pub(crate) decode: fn(&[u8]) -> Option<A>,
 }
 
+impl<A> Keeping<A> {
+    pub(crate) fn lifetime_millis(&self) -> u64 {
+        self.lifetime.as_millis().try_into().unwrap_or(u64::MAX)
+    }
+}
+
 impl<A> Answers<A> {
     /// Commands cannot have request ids, and replicas cannot compare their answers.
     pub const NOT_KEPT: Answers<A> = Answers(None, None);
@@ -124,12 +130,12 @@ impl<A: Serialize> Answers<A> {
 }
 
 impl<A: Serialize + DeserializeOwned> Answers<A> {
-    /// The requests of a client are kept for ten minutes after its last new one, by the clock of
-    /// the log.
+    /// A key is kept for ten minutes in which the cluster serves. A client that counts up is kept
+    /// at least as long, and then until newer clients need [its room](crate::Builder::max_request_keys).
     pub const KEPT: Answers<A> = Answers::kept_for(Duration::from_secs(600));
 
-    /// Like [`KEPT`](Answers::KEPT), for this time. A retry that is submitted later is executed as
-    /// a new command.
+    /// Like [`KEPT`](Answers::KEPT), for this time. A key that is submitted again after it is
+    /// executed as a new command.
     pub const fn kept_for(lifetime: Duration) -> Answers<A> {
         let encode = |answer: &A| {
             let mut bytes = vec![];

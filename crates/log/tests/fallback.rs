@@ -99,7 +99,9 @@ fn impatient(mut configs: Vec<Config>) -> Vec<Config> {
 }
 
 fn open(configs: &[Config], ordering: &Ordering) -> Vec<Log<Counters>> {
-    let builder = |config: &Config| Builder::new(config.clone()).ordering(ordering.clone());
+    let builder = |config: &Config| {
+        Builder::new(config.clone()).ordering(ordering.clone()).allow_unproved(true)
+    };
     let opening: Vec<_> = configs.iter().map(|of| builder(of).open(Counters::default())).collect();
     opening.into_iter().map(|log| log.wait().unwrap()).collect()
 }

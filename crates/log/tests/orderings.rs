@@ -99,7 +99,9 @@ fn sequencer(variant: Variant) -> Ordering {
 }
 
 fn open(configs: &[Config], set: impl Fn(Builder) -> Builder) -> Result<Vec<Log<Counters>>, Error> {
-    let start = |config: &Config| set(Builder::new(config.clone())).open(Counters::default());
+    let start = |config: &Config| {
+        set(Builder::new(config.clone()).allow_unproved(true)).open(Counters::default())
+    };
     let opening: Vec<_> = configs.iter().map(start).collect();
     opening.into_iter().map(|log| log.wait()).collect()
 }

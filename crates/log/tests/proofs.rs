@@ -64,11 +64,37 @@ fn a_record_that_does_not_cover_the_preferred_ordering_prevents_the_start() {
 }
 
 #[test]
+fn without_a_record_an_ordering_takes_no_log_over() {
+    let folder = folder("unrecorded");
+    let config = &with_disks(1, &folder)[0];
+    let assert_refused = || {
+        let refusal = open(config, |builder| builder.ordering(ordering()));
+        let message = refusal.expect_err("it is refused").to_string();
+        assert!(message.contains("--record") && message.contains("allow_unproved"), "{message}");
+    };
+    assert_refused();
+    assert!(!folder.exists());
+
+    let (log, _) = open(config, |builder| builder).unwrap();
+    log.close().wait().unwrap();
+    assert_refused();
+
+    // A log that it already orders opens.
+    for is_allowed in [true, false] {
+        let set = |builder: Builder| builder.ordering(ordering()).allow_unproved(is_allowed);
+        let (log, has_warned) = open(config, set).unwrap();
+        wait_until("the log switches", || log.status().health.ordering() == "replicated_log");
+        assert!(has_warned && add(&log, "a", 1).is_ok());
+        log.close().wait().unwrap();
+    }
+}
+
+#[test]
 #[ignore = "slow"]
-fn without_a_record_or_as_an_experiment_a_replica_warns() {
+fn as_an_experiment_a_replica_warns() {
     for (ordering, is_allowed, is_unproved) in [
         (ordering().with_proof(RECORD), false, false),
-        (ordering(), false, true),
+        (ordering(), true, true),
         (ordering().with_proof(stale()), true, true),
     ] {
         let set = |builder: Builder| builder.ordering(ordering).allow_unproved(is_allowed);
@@ -85,7 +111,7 @@ fn without_a_record_or_as_an_experiment_a_replica_warns() {
 #[ignore = "slow"]
 fn a_stale_record_does_not_block_the_way_out_of_an_ordering() {
     let config = &with_disks(1, &folder("leave-unproved"))[0];
-    let (old, _) = open(config, |builder| builder.ordering(ordering())).unwrap();
+    let (old, _) = open(config, |builder| builder.ordering(ordering()).proof(RECORD)).unwrap();
     wait_until("the log switches", || old.status().health.ordering() == "replicated_log");
     assert_eq!(add(&old, "a", 7), Ok(7));
     old.close().wait().unwrap();

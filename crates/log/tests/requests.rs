@@ -2,7 +2,7 @@
 
 use crate::cluster::{Command, Counters, add, configs, open};
 use heardof_log::{Answers, Builder, Entry, Error, Formats, Log, RequestError, RequestId, State};
-use heardof_test_support::wait_until;
+use heardof_test_support::{deliberate_delay, wait_until};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -17,6 +17,7 @@ fn a_retry_gets_the_first_answer_at_any_replica() {
     assert_eq!(add_once(&logs[1], &id.next(), 5), Ok(10));
     assert_eq!([0, 1, 2].map(|k| add_once(&logs[k], &id, 5)), [Ok(5), Ok(5), Ok(5)]);
     assert_eq!(add_once(&logs[2], &id, 6), Err(RequestError::IdReused));
+    assert!(!RequestError::IdReused.is_not_executed(), "another program may have written it");
     assert_eq!(add_once(&logs[0], &RequestId::new(&id.client, RequestId::WINDOW), 1), Ok(11));
     assert_eq!(add_once(&logs[0], &id, 5), Err(RequestError::TooOld));
 
@@ -112,6 +113,40 @@ impl<const KEEPS: bool> State for Sum<KEEPS> {
         self.0 += 1;
         self.0
     }
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Brief(u64);
+
+impl State for Brief {
+    type Command = ();
+    type Answer = u64;
+    const ANSWERS: Answers<u64> = Answers::kept_for(Duration::from_secs(1));
+    fn apply(&mut self, (): (), _: &Entry) -> u64 {
+        self.0 += 1;
+        self.0
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn idle_time_uses_up_a_key_and_downtime_does_not() {
+    let config = crate::members::with_disks(1, &crate::members::folder("in-service")).remove(0);
+    let submit_both = |log: &Log<Brief>| {
+        [("key", 0), ("till", 7)]
+            .map(|(name, k)| log.submit_once(&RequestId::new(name, k), ()).wait())
+    };
+    let outlast = || deliberate_delay(Duration::from_millis(2500));
+
+    let log = Log::open(config.clone()).wait().expect("it takes part");
+    assert_eq!(submit_both(&log), [Ok(1), Ok(2)]);
+    log.close().wait().expect("it ends");
+    outlast();
+
+    let log = Log::open(config).wait().expect("it takes part");
+    assert_eq!(submit_both(&log), [Ok(1), Ok(2)]);
+    outlast();
+    assert_eq!(submit_both(&log), [Ok(3), Ok(2)]);
 }
 
 #[test]

@@ -108,6 +108,10 @@ impl Protocol for Resp {
         matches!(words[..], [_, path, version] if path.starts_with(b"/") && version.starts_with(b"HTTP/"))
     }
 
+    fn refusal(&self, why: &str) -> Vec<u8> {
+        format!("-CLUSTERDOWN {why}\r\n").into()
+    }
+
     fn waits<'a>(&self, speaker: &'a Speaker) -> Option<Wait<'a>> {
         speaker.waits()
     }

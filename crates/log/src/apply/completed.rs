@@ -13,26 +13,28 @@
 //!
 //! Until the log has a tag 2 there is no [`Horizon`], and an id is forgotten when it expires. So a
 //! replay repeats the decisions on a log with tag 1.
+//!
+//! The clock of the log counts downtime, too. So each replica [retains](Retained) expired ids, and
+//! dates an attempt with one of them so far back that this table never takes it for new.
+
+mod enclosed;
 
 use crate::injected_bug::{Bug, injected};
 use crate::request::error::RequestError;
+use crate::request::outcome::{Found, GRACE, MAX_ANSWERS, Outcome, answer_bytes, search};
 use crate::request::request_id::{RequestId, Tag};
-use crate::state::digest::CommandDigest;
+use crate::request::retained::Retained;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_bytes::ByteBuf;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The greatest length of an answer that is kept, and of all of them, in bytes.
+/// The greatest length of an answer that is kept, in bytes.
 const MAX_ANSWER: usize = 1 << 20;
-const MAX_ANSWERS: usize = 64 << 20;
-/// A higher limit on keys raises the latter to so many bytes for each.
+/// A higher limit on keys raises [`MAX_ANSWERS`] to so many bytes for each.
 const ANSWER_BYTES_PER_KEY: u64 = 64;
 /// Times of expiry are rounded up to this many milliseconds, so that a busy client seldom moves in
 /// the queue.
 const GRANULARITY: u64 = 1000;
-/// How long expired requests stay for the attempts that are under way, in milliseconds. It counts
-/// from the slot that finds them expired, so an outage of the whole cluster does not use it up.
-const GRACE: u64 = 30_000;
 
 /// Which attempts are too old to be judged, by the clock of the log.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -50,16 +52,6 @@ impl Horizon {
         let forgotten = now.saturating_sub(tag.lifetime.max(GRANULARITY)).min(before);
         Horizon { since: now, forgotten }
     }
-}
-
-/// What the table knows of a request.
-pub(crate) enum Found<'a> {
-    /// Only then is the command executed.
-    New,
-    Executed(&'a Outcome),
-    /// Its id may have been forgotten since it was submitted.
-    Late,
-    Refused(RequestError),
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -102,49 +94,6 @@ struct Expired {
     requests: Vec<Outcome>,
     /// The horizon for the requests of this client that are gone.
     forgotten: u64,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Outcome {
-    sequence: u64,
-    digest: u64,
-    answer: Option<ByteBuf>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    named: Option<CommandDigest>,
-}
-
-impl Outcome {
-    /// The answer for another attempt. `had_digest` says whether its command had a digest by
-    /// position in an earlier program.
-    pub(crate) fn answer_for(
-        &self,
-        tag: &Tag<'_>,
-        had_digest: &dyn Fn(u64) -> bool,
-    ) -> Result<&[u8], RequestError> {
-        let is_same = match (self.named, tag.attempt) {
-            _ if injected(Bug::CommandsByPosition) => self.digest == tag.digest,
-            (Some(first), Some(attempt)) => first.matches(&attempt.digest),
-            _ => self.digest == tag.digest || had_digest(self.digest),
-        };
-        if !is_same {
-            return Err(RequestError::IdReused);
-        }
-
-        self.answer.as_ref().map(|answer| &answer[..]).ok_or(RequestError::AnswerLost)
-    }
-}
-
-fn search(requests: &[Outcome], sequence: u64) -> Option<Found<'_>> {
-    if let Ok(k) = requests.binary_search_by_key(&sequence, |outcome| outcome.sequence) {
-        return Some(Found::Executed(&requests[k]));
-    }
-
-    let is_too_old = requests.last()?.sequence.saturating_sub(sequence) >= RequestId::WINDOW;
-    is_too_old.then_some(Found::Refused(RequestError::TooOld))
-}
-
-fn answer_bytes(requests: &[Outcome]) -> usize {
-    requests.iter().flat_map(|outcome| &outcome.answer).map(|answer| answer.len()).sum()
 }
 
 impl Client {
@@ -195,9 +144,19 @@ impl Completed {
         self.count
     }
 
+    /// No request expires until this time.
+    pub(crate) fn next_expiry(&self) -> u64 {
+        self.by_expiry.first().map_or(u64::MAX, |(expires, _)| *expires)
+    }
+
     /// The clock of the log has moved: expires the clients whose time has passed.
     #[inline]
-    pub(crate) fn expire(&mut self, now: u64, horizon: &mut Option<Horizon>) {
+    pub(crate) fn expire(
+        &mut self,
+        now: u64,
+        horizon: &mut Option<Horizon>,
+        retained: &mut Retained,
+    ) {
         while let Some(name) = self.renewing.pop() {
             let lifetime = self.clients.get_mut(&name).and_then(|client| client.renewal.take());
             self.keep_until(&name, now.saturating_add(lifetime.unwrap_or(0)));
@@ -205,6 +164,9 @@ impl Completed {
         while self.by_expiry.first().is_some_and(|(expires, _)| *expires < now)
             && let Some((_, name)) = self.by_expiry.pop_first()
         {
+            if let Some(client) = self.clients.get(&name) {
+                retained.offer(&name, &client.requests, client.expires);
+            }
             self.expire_client(&name, now, horizon);
         }
     }
@@ -357,6 +319,7 @@ mod tests {
     use crate::encoding::shapes::samples;
     use crate::encoding::{read_cbor, write_cbor};
     use crate::request::request_id::Attempt;
+    use crate::state::digest::CommandDigest;
 
     impl Completed {
         fn answer(&self, tag: &Tag<'_>) -> Result<Option<&[u8]>, RequestError> {
@@ -369,7 +332,7 @@ mod tests {
         }
     }
 
-    fn attempt(client: &str, sequence: u64, submitted: u64) -> Tag<'_> {
+    pub(super) fn attempt(client: &str, sequence: u64, submitted: u64) -> Tag<'_> {
         let digest = CommandDigest { exact: 1, values: 2, program: 3 };
         Tag {
             attempt: Some(Attempt { submitted, digest, max_keys: None }),
@@ -389,7 +352,7 @@ mod tests {
         let steps = (0..4_usize, 0..3_u64, 0..17_u32, 0..19_u32);
         for (client, sequence, pause, delay) in samples(steps, 1, 2000) {
             now += 1 << pause;
-            completed.expire(now, &mut horizon);
+            completed.expire(now, &mut horizon, &mut Retained::default());
             if pause == 0 {
                 let bytes = write_cbor(&completed).expect("it can be written");
                 completed = read_cbor(&bytes, &[]).expect("it was just written");
@@ -412,7 +375,9 @@ mod tests {
         }
         assert!(late > 0);
 
-        (2..6).step_by(2).for_each(|k| completed.expire(now + k * GRACE, &mut horizon));
+        (2..6).step_by(2).for_each(|k| {
+            completed.expire(now + k * GRACE, &mut horizon, &mut Retained::default())
+        });
         assert!(completed.is_empty() && completed.by_expiry.is_empty());
         assert_eq!([completed.expired_count, completed.expired_bytes], [0, 0]);
     }
@@ -423,7 +388,7 @@ mod tests {
             Completed { expired_count: RequestId::MAX_KEPT, ..Completed::default() };
         let mut horizon = Some(Horizon { since: 0, forgotten: 0 });
         completed.insert(&attempt("a", 0, 0), None, 0);
-        completed.expire(5001, &mut horizon);
+        completed.expire(5001, &mut horizon, &mut Retained::default());
 
         assert!(matches!(completed.look_up(&tag("a", 0), horizon), Found::Late));
         assert!(matches!(completed.look_up(&attempt("a", 0, 5000), horizon), Found::Late));
@@ -445,7 +410,7 @@ mod tests {
                 now,
             );
         }
-        completed.expire(6500, &mut None);
+        completed.expire(6500, &mut None, &mut Retained::default());
         let table = [
             (tag("a", 1), Err(RequestError::TooOld)),
             (tag("a", 2), Ok(Some(&[2][..]))),
@@ -467,7 +432,7 @@ mod tests {
             (completed.count, completed.bytes, &completed.by_expiry),
             (restored.count, restored.bytes, &restored.by_expiry)
         );
-        completed.expire(7001, &mut None);
+        completed.expire(7001, &mut None, &mut Retained::default());
         assert_eq!(
             (completed.answer(&tag("a", 2)), completed.count, completed.bytes),
             (Ok(None), 0, 0)
@@ -496,7 +461,11 @@ mod tests {
         assert_eq!(completed.answer(&limited("a", 0)), Ok(Some(&[1][..])));
         assert_eq!(Completed::from(completed.clients.clone()).names, 4);
 
-        completed.expire(5001, &mut Some(Horizon { since: 0, forgotten: 0 }));
+        completed.expire(
+            5001,
+            &mut Some(Horizon { since: 0, forgotten: 0 }),
+            &mut Retained::default(),
+        );
         assert_eq!(completed.answer(&limited("b", 0)), Ok(None));
     }
 

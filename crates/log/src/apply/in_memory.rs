@@ -11,7 +11,7 @@ use crate::machine::digests::{Digest, DigestJob};
 use crate::machine::founding::InitialDigest;
 use crate::platform::environment::Environment;
 use crate::state::command::CommandId;
-use crate::state::digest::{digest_within, ordered_digest, unordered_digest};
+use crate::state::digest::{digest_within, ordered_digest, state_digest};
 use crate::state::fault::{StateFault, message};
 use crate::state::{Answers, Entry, State};
 use crate::strings::Strings;
@@ -133,7 +133,7 @@ impl<S: State> Executor for Undo<S> {
 
     fn digest(&mut self) -> Option<DigestJob> {
         let state = self.env.bulky(self.state.clone());
-        Some(Box::new(move || Ok(Digest::new(None, unordered_digest(state.get(), None)))))
+        Some(Box::new(move || Ok(Digest::new(None, state_digest(state.get())))))
     }
 
     fn digest_within(&self, fields: &Layout) -> Option<Digest> {

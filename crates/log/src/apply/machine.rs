@@ -10,7 +10,7 @@ mod verdicts;
 
 pub(crate) use lender::Lender;
 
-use super::completed::{Found, Horizon};
+use super::completed::Horizon;
 use super::entries::{Entries, Label, first_index};
 use super::executor::{Execution, Executor, Failure, Replicated, check_version};
 use super::founding::Founding;
@@ -30,9 +30,11 @@ use crate::note::Notes;
 use crate::platform::environment::Environment;
 use crate::program_id::ProgramId;
 use crate::request::error::{Error, RequestError};
+use crate::request::outcome::Found;
 use crate::request::questions::View;
 use crate::request::request_id::Tag;
 use crate::request::requests::Requests;
+use crate::request::retained::Retained;
 use crate::state::command::{CommandId, Record, RecordKind};
 use crate::state::digest::{answer_digest, had_positional, pair, words};
 use crate::state::fault::{StateFault, StorageStep};
@@ -129,6 +131,8 @@ impl<S: Replicated> Machine<S> {
 
         let words = |bytes: &[u8]| decode::<S>(bytes).map(|it| words(&it)).unwrap_or_default();
         requests.borrow_mut().vetting = Vetting::new(words, env.system.monotonic_time());
+        let lifetime = S::Executor::ANSWERS.0.map_or(0, |keeping| keeping.lifetime_millis());
+        requests.borrow_mut().retained = Retained::new(lifetime, settings.max_request_keys);
         let notes = Notes::of(env, settings);
 
         let mut machine = Self {
@@ -215,7 +219,7 @@ impl<S: Replicated> Machine<S> {
             self.lineage.note_fetched();
         }
         self.dealings.forget_state();
-        self.head = head;
+        self.set_head(head);
         self.follow_lineage();
 
         let passed = self.records.as_mut().and_then(|records| records.skip_to(self.index));
@@ -232,7 +236,21 @@ impl<S: Replicated> Machine<S> {
         if last == 0 {
             requests.took_over_as_stranger(skipped);
         }
-        requests.clock.set_log_time(self.head.time);
+    }
+
+    /// Takes a head as it was stored.
+    fn set_head(&mut self, mut head: Head) {
+        head.completed.hand_over(&mut self.requests.borrow_mut().retained, head.time);
+        self.head = head;
+        self.publish_ids();
+    }
+
+    /// Tells the requests of this program the time of the log, and when the next id expires.
+    #[inline]
+    fn publish_ids(&self) {
+        let mut requests = self.requests.borrow_mut();
+        let next_expiry = self.head.completed.next_expiry().min(requests.retained.next_expiry());
+        requests.clock.set_log_time(self.head.time, next_expiry);
         requests.counters.ids = self.head.completed.len() as u64;
     }
 
@@ -305,19 +323,26 @@ impl<S: Replicated> Machine<S> {
             self.begin_horizon(&tag);
         }
 
-        match self.head.completed.look_up(&tag, self.head.horizon) {
-            Found::New => {}
-            Found::Executed(first) => {
-                let answer =
-                    first.answer_for(&tag, &|stored| self.had_digest(record, command, stored));
-                self.requests.borrow_mut().counters.repeated += u64::from(answer.is_ok());
-                return Ok(answer
-                    .and_then(|answer| (keeping.decode)(answer).ok_or(RequestError::AnswerLost)));
-            }
-            Found::Late => {
-                return Ok(Err(self.requests.borrow().late(record.number, tag.lifetime)));
-            }
-            Found::Refused(error) => return Ok(Err(error)),
+        let requests = self.requests.borrow();
+        let found = match self.head.completed.look_up(&tag, self.head.horizon) {
+            // No replica executes it, so the retained requests decide only on the answer.
+            Found::Late => requests.retained.find(&tag).unwrap_or(Found::Late),
+            found => found,
+        };
+        let known = match found {
+            Found::New => None,
+            Found::Executed(first) => Some(
+                first
+                    .answer_for(&tag, &|stored| self.had_digest(record, command, stored))
+                    .and_then(|answer| (keeping.decode)(answer).ok_or(RequestError::AnswerLost)),
+            ),
+            Found::Late => Some(Err(requests.late(record.number, tag.lifetime))),
+            Found::Refused(error) => Some(Err(error)),
+        };
+        drop(requests);
+        if let Some(outcome) = known {
+            self.requests.borrow_mut().counters.repeated += u64::from(outcome.is_ok());
+            return Ok(outcome);
         }
 
         let outcome = self.run(record, command)?;

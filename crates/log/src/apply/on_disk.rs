@@ -7,7 +7,7 @@
 //! | record | value |
 //! |---|---|
 //! | `head 1` | a [`Position`] |
-//! | `client NAME` | the completed requests of that client |
+//! | `client NAME` | the completed or retained requests of that client |
 //!
 //! A snapshot for another replica is `HOD1 │ version 2 │ what the state writes`.
 

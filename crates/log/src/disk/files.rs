@@ -10,6 +10,7 @@
 //! | `backlog.700` | slots for a replica that takes the state of this one. A start removes them |
 //! | `reserve` | space that is given up when the disk is full |
 //! | `diverged` | the reason why no replica may start from this directory |
+//! | `disputed` | the slot at which the state has differed, until a majority shares it |
 //! | `unfinished` | the [command](crate::activity::Unfinished) at which the replica hangs or has failed |
 //! | `aborted` | the commands whose panics have aborted the replica |
 //! | `founding` | the state with which a typed log has begun |

@@ -6,6 +6,7 @@ use crate::activity::{Hang, Observer};
 use crate::apply::entries::Entries;
 use crate::apply::executor::Executor;
 use crate::config::settings::Settings;
+use crate::obstacle::Obstacle;
 use crate::platform::environment::System;
 use crate::request::blocking::may_block;
 use crate::request::claim::Claim;
@@ -400,6 +401,10 @@ impl<S: Replicated> Embedding<S> {
             requests.version.follow(health.versions, health.is_ready);
         }
 
+        let dispute = replica.health().and_then(|health| health.dispute);
+        requests
+            .set_refusal(dispute.map(|slot| Error::refused_for_now(Obstacle::Dispute { slot })));
+
         // Not under the lock: the closure of a read may own a handle.
         requests.sweep();
 
@@ -478,6 +483,8 @@ impl<S: Replicated> Embedding<S> {
 #[inline]
 fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
     requests.was_ready |= health.is_ready;
+    let is_in_service = health.is_serving && health.dispute.is_none();
+    requests.retained.note_turn(|| requests.clock.monotonic_time(), is_in_service);
     requests.catch_up = match requests.catch_up {
         CatchUp::Level | CatchUp::Passed | CatchUp::Done if !health.is_serving => CatchUp::Unknown,
         CatchUp::Passed => CatchUp::Done,

@@ -28,6 +28,11 @@ impl Chain {
         &self.segment
     }
 
+    /// Whether this is the current ordering, or an abandoned one.
+    pub(crate) fn has_run(&self, ordering: &OrderingId) -> bool {
+        self.segment().ordering == *ordering || self.abandoned().cause_of(ordering).is_some()
+    }
+
     pub(crate) fn abandoned(&self) -> &Abandoned {
         &self.abandoned
     }

@@ -22,6 +22,8 @@ pub(super) struct Integrity {
     pub(super) history: History,
     /// After a failure the replica applies nothing, answers no read, and writes no snapshot.
     failure: Option<ReplicaError>,
+    /// The slot at which its state has differed, while no majority is on its side.
+    dispute: Option<u64>,
 }
 
 impl Integrity {
@@ -34,6 +36,15 @@ impl Integrity {
 }
 
 impl<S: InnerMachine> Replica<S> {
+    #[inline]
+    pub(crate) fn dispute(&self) -> Option<u64> {
+        self.integrity.dispute
+    }
+
+    pub(crate) fn set_dispute(&mut self, slot: Option<u64>) {
+        self.integrity.dispute = slot;
+    }
+
     /// The hash of the slots before this one, if this replica has applied them and still knows it.
     pub(crate) fn history_before(&self, slot: u64) -> History {
         match self.applied.checked_sub(slot)? {

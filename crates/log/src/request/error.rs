@@ -15,9 +15,10 @@ pub enum Error {
     Closed,
     /// The command would not be read back unchanged, is longer than
     /// [`MAX_PROPOSAL`](crate::MAX_PROPOSAL), finds [`MAX_QUEUED`](crate::MAX_QUEUED) bytes
-    /// waiting in a log that makes no progress, or
-    /// [needs a later version](crate::State::required_version). It was not executed.
-    /// [`is_transient`](Error::is_transient) tells the last two cases from the others.
+    /// waiting in a log that makes no progress,
+    /// [needs a later version](crate::State::required_version), or finds a replica whose state no
+    /// majority shares. It was not executed.
+    /// [`is_transient`](Error::is_transient) tells the last three cases from the others.
     #[error("not executed: {0}")]
     Refused(Refusal),
     /// The command may have been executed: the replica stopped before it knew the outcome, or
@@ -88,20 +89,20 @@ impl Error {
 #[non_exhaustive]
 pub enum RequestError {
     /// The command may have been executed, or may still be: the deadline passed or the replica
-    /// stopped after the log had it.
+    /// stopped after the log had it, or the log has forgotten ids while this attempt was delayed.
     #[error("no answer came: unknown whether the request was executed")]
     Unknown,
     /// The request was cancelled, or its deadline passed, before the log had it. This attempt was
     /// not executed, and will not be.
-    #[error("not executed: the request timed out or was cancelled before the log had it")]
+    #[error("this attempt was not executed: it timed out or was cancelled before the log had it")]
     Cancelled,
     /// This attempt was not executed, for a reason that any command can have. It is never
     /// [`Error::Unknown`].
     #[error(transparent)]
     NotExecuted(Error),
-    /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes of requests wait at this replica, or the log has
-    /// forgotten ids while this attempt was delayed. This attempt was not executed.
-    #[error("not executed: the replica cannot take the request now")]
+    /// [`MAX_QUEUED`](crate::MAX_QUEUED) bytes of requests wait at this replica. This attempt was
+    /// not executed.
+    #[error("this attempt was not executed: the replica cannot take the request now")]
     Busy,
     /// The log keeps its [most keys](crate::Builder::max_request_keys), and takes no new one until
     /// some expire. It was not executed.
@@ -111,8 +112,12 @@ pub enum RequestError {
          `Builder::max_request_keys`"
     )]
     TooManyIds,
-    /// A different command with this id was executed. This one was not.
-    #[error("not executed: a different command had this request id")]
+    /// The log has this id for a command that differs from this one, and has not executed this
+    /// attempt. The two may be the same request, written by programs with different types.
+    #[error(
+        "the log has this request id for another command: the id was used twice, or the type of \
+         the command has changed since it was executed"
+    )]
     IdReused,
     /// The client has completed a request that is a [window](crate::RequestId::WINDOW) later, or this
     /// attempt was delayed for longer than ids are kept. Another attempt may have been executed.
@@ -141,7 +146,16 @@ impl RequestError {
     /// Whether this attempt has certainly changed nothing, and no earlier one is known or forgotten.
     /// A command without an id can then be submitted again.
     pub fn is_not_executed(&self) -> bool {
-        !matches!(self, RequestError::Unknown | RequestError::TooOld | RequestError::AnswerLost)
+        match self {
+            RequestError::Cancelled
+            | RequestError::NotExecuted(_)
+            | RequestError::Busy
+            | RequestError::TooManyIds => true,
+            RequestError::Unknown
+            | RequestError::IdReused
+            | RequestError::TooOld
+            | RequestError::AnswerLost => false,
+        }
     }
 
     #[cold]

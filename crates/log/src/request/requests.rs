@@ -11,6 +11,7 @@ use super::claim::{Claim, Claimant};
 use super::clock::{AttemptClock, Moment};
 use super::questions::{Freshness, Question, Questions, View};
 use super::request_id::{Attempt, Tag};
+use super::retained::Retained;
 use super::version::ProposedVersion;
 use crate::deployment::gate::Gate;
 use crate::deployment::panics::{Doubts, Facts, Undecidable, Verdict};
@@ -107,6 +108,9 @@ pub(crate) struct Requests<A> {
     pub(crate) meters: Arc<Meters>,
     pub(crate) clock: AttemptClock,
     pub(crate) catch_up: CatchUp,
+    pub(crate) retained: Retained,
+    /// Why no caller gets anything from the state.
+    refusal: Option<Error>,
     /// Memory for the record that is submitted.
     record: Vec<u8>,
     sweep_at: u64,
@@ -145,6 +149,8 @@ impl<A: Send + 'static> Requests<A> {
             meters: Arc::default(),
             clock: AttemptClock::new(system),
             catch_up: CatchUp::Unknown,
+            retained: Retained::default(),
+            refusal: None,
             record: vec![],
             sweep_at: 0,
             are_lent: false,
@@ -209,11 +215,23 @@ impl<A: Send + 'static> Requests<A> {
         Answering::Now
     }
 
+    /// While there is a reason, requests fail with it. Commands that the log has lose their answers.
+    #[inline]
+    pub(crate) fn set_refusal(&mut self, why: Option<Error>) {
+        if let Some(why) = &why {
+            self.held.drain(|_, proposal| proposal.reply.reject(why.clone(), &self.meters));
+        }
+        self.refusal = why;
+    }
+
     /// Takes all of these commands.
     #[inline]
     pub(crate) fn put_commands(&mut self, commands: &mut Strings<Proposal<A>>) {
         if commands.len() == 0 {
             return;
+        }
+        if let Some(why) = &self.refusal {
+            return commands.drain(|_, proposal| proposal.reply.reject(why.clone(), &self.meters));
         }
 
         let suits_all = |version: &u16| {
@@ -284,8 +302,9 @@ impl<A: Send + 'static> Requests<A> {
                     return;
                 }
             }
-            if !is_withdrawn && *kind == RecordKind::Tagged && self.catch_up != CatchUp::Done {
-                if matches!(self.catch_up, CatchUp::Unknown | CatchUp::Level) {
+            let is_attempt = !is_withdrawn && *kind == RecordKind::Tagged;
+            if is_attempt && (self.catch_up != CatchUp::Done || self.clock.asks_for_slot()) {
+                if matches!(self.catch_up, CatchUp::Unknown | CatchUp::Level | CatchUp::Done) {
                     self.catch_up = CatchUp::Needed;
                 }
                 return;
@@ -325,7 +344,13 @@ impl<A: Send + 'static> Requests<A> {
     fn dated(&self, tagged: &[u8], submitted: Moment) -> Vec<u8> {
         let (tag, command) = Tag::read(tagged).expect("the handle has written the tag");
         let submitted = self.clock.log_time_at(submitted);
-        let attempt = tag.attempt.map(|attempt| Attempt { submitted, ..attempt });
+        // The log executes no attempt from before everything that it has forgotten.
+        let submitted = if self.retained.must_not_run(&tag, submitted) { 0 } else { submitted };
+        let attempt = tag.attempt.map(|attempt| {
+            let max_keys =
+                attempt.max_keys.map(|it| it.saturating_sub(self.retained.surplus_keys()));
+            Attempt { submitted, max_keys, ..attempt }
+        });
 
         let mut bytes = Vec::with_capacity(tagged.len());
         Tag { attempt, ..tag }.write(&mut bytes);
@@ -333,12 +358,12 @@ impl<A: Send + 'static> Requests<A> {
         bytes
     }
 
-    /// The error for an own attempt that the log has found too late. Another attempt is useful only
-    /// within the lifetime of the id.
+    /// The error for an own attempt that the log has found too late. An earlier one may have been
+    /// executed, and another one is useful only within the lifetime of the id.
     pub(crate) fn late(&self, number: u64, lifetime: u64) -> RequestError {
         let part = self.parts.get(self.parts.partition_point(|part| part.number < number));
         match part.and_then(|(_, part)| part.answer.as_ref()?.claim()?.submitted().get()) {
-            Some(submitted) if self.clock.least_age(*submitted) < lifetime => RequestError::Busy,
+            Some(submitted) if self.clock.least_age(*submitted) < lifetime => RequestError::Unknown,
             _ => RequestError::TooOld,
         }
     }
@@ -462,6 +487,11 @@ impl<A: Send + 'static> Requests<A> {
         }
         if let Some(part) = self.parts.pop_front_if(|part| part.number == number) {
             self.submitted = self.submitted.saturating_sub(1);
+            let answer = if self.refusal.is_some() {
+                answer.and(Some(Err(RequestError::Unknown)))
+            } else {
+                answer
+            };
             if let Some(Err(error)) = &answer {
                 error.count(&self.meters);
             }
@@ -535,6 +565,10 @@ impl<A: Send + 'static> Requests<A> {
 
     fn respond(&mut self, question: Question, view: View<'_>) {
         let Some(question) = self.questions.admit(question, view, &self.clock) else { return };
+        if let Some(why) = self.refusal.as_ref().filter(|_| question.claim.is_some()) {
+            return question.fail(why.clone());
+        }
+
         self.counters.reads += u64::from(question.claim.is_some());
         if let Some(delivery) = (question.read)(Ok(view), self.answering()) {
             self.hold(delivery);

@@ -2,14 +2,22 @@
 //! a running digest of their answers. A replica ends if a majority agrees on another digest than
 //! its own.
 //!
-//! Without such a majority no state is known to be the right one, so the replicas warn and go on.
+//! Without such a majority no state is known to be the right one, so the replicas that differ
+//! [serve nothing](dispute).
+
+mod dispute;
 
 use super::{Protocol, Server};
 use crate::Event;
+use crate::config::settings::Settings;
 use crate::error::ReplicaError;
 use crate::machine::InnerMachine;
 use crate::machine::digests::{AnswerSums, Digest, DigestError, Digests};
-use crate::platform::environment::Job;
+use crate::platform::environment::{Environment, Job};
+use crate::platform::network::Network;
+use crate::replica::Replica;
+use dispute::{Dispute, Facts};
+use heardof_node::lineage::is_majority;
 use std::collections::{BTreeMap, VecDeque};
 
 /// How many digests are kept for replicas that take longer.
@@ -30,6 +38,11 @@ pub(super) struct Comparison {
     pub(super) verified: Option<u64>,
     /// A slot at which a majority had the same other state.
     outvoted: Option<u64>,
+    /// The last slots at which a majority had this state, and these answers.
+    backed: [Option<u64>; 2],
+    /// The last slot after those at which a replica has differed.
+    unbacked: Option<u64>,
+    dispute: Dispute,
 }
 
 #[derive(Default)]
@@ -86,7 +99,7 @@ impl Peer {
 impl Tally {
     fn count(&mut self, voters: Voters, slot: u64, own: Option<u64>, theirs: &[(usize, u64)]) {
         let agreeing = |digest| theirs.iter().filter(|vote| vote.1 == digest).count();
-        let is_majority = |count| 2 * count > voters.members;
+        let is_majority = |count| is_majority(count, voters.members);
         if own.is_some_and(|own| is_majority(agreeing(own) + usize::from(voters.includes_self))) {
             self.verified = Some(slot);
         }
@@ -102,6 +115,19 @@ impl Tally {
 }
 
 impl Comparison {
+    /// Gives the replica the dispute of an earlier run. Without comparisons, none would end it.
+    pub(super) fn new<S: InnerMachine>(
+        env: &Environment,
+        settings: &Settings,
+        replica: &mut Replica<S>,
+    ) -> Comparison {
+        let dispute = Dispute::new(env, settings);
+        if replica.dispute().is_none() && !settings.compare_every.is_zero() {
+            replica.set_dispute(dispute.stored(replica.charter().map(|charter| charter.id)));
+        }
+        Comparison { dispute, ..Comparison::default() }
+    }
+
     pub(super) fn own(&self) -> Digests {
         let states = self.states.iter().filter_map(|(slot, digest)| Some((*slot, digest.clone()?)));
         Digests { states: states.collect(), answers: self.answers.clone() }
@@ -171,6 +197,13 @@ impl Comparison {
             self.verified.max(if has_contents { states.verified } else { answers.verified });
         self.outvoted = self.outvoted.or(states.outvoted).or(answers.outvoted);
 
+        self.unbacked = None;
+        for (tally, backed) in [&states, &answers].into_iter().zip(&mut self.backed) {
+            *backed = tally.verified.max(*backed);
+            let last = tally.differing.values().copied().max().flatten();
+            self.unbacked = self.unbacked.max(last.filter(|_| last > *backed));
+        }
+
         let votes = states.differing.into_iter().chain(answers.differing);
         let differing: BTreeMap<_, _> =
             votes.filter_map(|(who, slot)| Some((who, slot?))).collect();
@@ -180,7 +213,7 @@ impl Comparison {
 }
 
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
-    pub(super) fn compare_states(&mut self) {
+    pub(super) fn compare_states(&mut self, clients: &mut impl Network) {
         self.run_digests();
         self.comparison.answers = self.replica.answer_sums();
 
@@ -195,7 +228,36 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         }
         if let Some(slot) = self.comparison.outvoted {
             self.events.emit(&Event::warn("diverged").with("slot", slot));
-            self.replica.fail(ReplicaError::Diverged { slot });
+            return self.replica.fail(ReplicaError::Diverged { slot });
+        }
+        self.review_dispute(voters, clients);
+    }
+
+    fn review_dispute(&mut self, voters: Voters, clients: &mut impl Network) {
+        let Comparison { differing, unbacked, verified, dispute, .. } = &mut self.comparison;
+        let may_agree = |who: &usize| {
+            *who == self.me.index()
+                || self.table.is_answering(*who, self.now) && !differing.contains(who)
+        };
+        let facts = Facts {
+            unbacked: *unbacked,
+            may_be_backed: is_majority(
+                (0..voters.members).filter(may_agree).count(),
+                voters.members,
+            ),
+            verified: *verified,
+            cluster: self.replica.charter().map(|charter| charter.id),
+        };
+
+        let before = self.replica.dispute();
+        let after = dispute.review(before, facts, self.now);
+        self.replica.set_dispute(after);
+        if after.is_some() && dispute.asks_for_slot(self.now) {
+            self.replica.demand_progress();
+        }
+        if after.is_some() && before.is_none() {
+            // They may wait for answers, and may have opened transactions.
+            self.connections.clients().for_each(|client| clients.cut(client));
         }
     }
 

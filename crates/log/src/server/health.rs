@@ -66,6 +66,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             other => other,
         });
         let obstacle = self.renewal.has_expired().then_some(Obstacle::Certificate).or(obstacle);
+        let dispute = self.replica.dispute();
+        let obstacle = dispute.map(|slot| Obstacle::Dispute { slot }).or(obstacle);
         self.events.report_wait(self.now, obstacle.as_ref());
         // The watchdog has logged this one.
         let obstacle = obstacle.or(self.replica.activity().is_overdue().then_some(Obstacle::Turn));
@@ -89,6 +91,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             replicas: replicas.into(),
             verified,
             differing,
+            dispute,
             cluster,
             formats,
             versions: self.survey_versions(),

@@ -53,7 +53,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             // The program has found it between two commands.
             self.replica.fail_machine(MachineStep::Apply { slot: self.replica.applied() });
         }
-        self.compare_states();
+        self.compare_states(clients);
         self.expire_request();
         self.propose_charter();
         let seconds = self.env.system.unix_time() / 1000;

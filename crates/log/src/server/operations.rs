@@ -17,6 +17,7 @@ use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{FaultCell, InnerMachine, SnapshotWriter};
 use crate::message::Message;
+use crate::obstacle::Obstacle;
 use crate::operation::{Action, Answer, Control, OperationError, Outcome, WAIT, format_answer};
 use crate::platform::environment::Environment;
 use crate::platform::network::Network;
@@ -267,6 +268,11 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             }
             Action::Transfer(name) => self.step_transfer(task, name, since, clients),
             Action::RetryOrdering => self.step_retry(since),
+            Action::BackupTo(_) | Action::StreamBackup
+                if let Some(slot) = self.replica.dispute() =>
+            {
+                fail(OperationError::CopyFailed(Obstacle::Dispute { slot }.to_string()))
+            }
             // A restore would make an unconfirmed state the reference.
             _ if self.programs.obstacle().is_some() => Step::Wait,
             // A snapshot before the first slot could not be told from no state.

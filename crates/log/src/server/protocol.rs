@@ -44,6 +44,10 @@ pub trait Protocol {
     fn is_health_check(&self, _bytes: &[u8]) -> bool {
         false
     }
+    /// The error for a client of a replica that serves nothing, before its connection is closed.
+    fn refusal(&self, _why: &str) -> Vec<u8> {
+        vec![]
+    }
     /// The commands of the program that this replica is part of, if it has any besides those of
     /// clients.
     fn embedded(&mut self) -> Option<&mut dyn Embedded> {

@@ -10,7 +10,7 @@ use crate::{Request, RequestError, RequestId};
 use heardof_sim::platform::Cut;
 
 const MINUTE: u64 = 60_000 * MS;
-const HOUR: u64 = 60 * MINUTE;
+pub(super) const HOUR: u64 = 60 * MINUTE;
 
 /// A command with an id that no client of the load knows.
 pub(super) struct Order {
@@ -54,7 +54,7 @@ impl World {
     }
 
     /// Lets time pass in which no replica runs.
-    fn freeze(&mut self, duration: u64) {
+    pub(super) fn freeze(&mut self, duration: u64) {
         for host in &self.hosts {
             host.machine.blocked_until.update(|until| until.max(self.now() + duration));
         }
@@ -99,9 +99,13 @@ impl World {
         self.execute(away, &fresh);
         for (request, first) in stuck.into_iter().zip(answers) {
             match self.wait_for(away, request, RECOVERY_TIME).expect("a late attempt ends") {
-                Ok(answer) => assert_eq!(answer, first, "a late attempt is executed again"),
-                Err(RequestError::TooOld) => self.count("refused late attempts"),
-                Err(error) => assert_eq!(error, RequestError::Unknown),
+                Ok(answer) => {
+                    assert_eq!(answer, first, "a late attempt is executed again");
+                    self.count("answered late attempts");
+                }
+                Err(error) => {
+                    assert!(matches!(error, RequestError::TooOld | RequestError::Unknown))
+                }
             }
         }
 

@@ -31,6 +31,7 @@ pub(super) struct View {
     /// The first slot in which it may vote, if it knows that.
     votes_from: Option<u64>,
     pub(super) is_ready: bool,
+    pub(super) is_disputed: bool,
     pub(super) leader: usize,
     #[cfg(test)]
     pub(super) log_time: Option<u64>,
@@ -60,6 +61,7 @@ impl View {
             votes: replica.is_member() && !replica.has_left_epoch(),
             votes_from: replica.votes_from(),
             is_ready,
+            is_disputed: replica.dispute().is_some(),
             leader: replica
                 .members()
                 .list

@@ -26,6 +26,7 @@ impl World {
             preferred: self.orderings[preferred].clone(),
             accepted: self.orderings.clone(),
             segment_bytes: self.random.pick(&SEGMENT_BYTES),
+            allows_unproved: true,
             ..Orderings::default()
         };
         self.trace(format_args!("{program:?}"));

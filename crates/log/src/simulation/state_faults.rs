@@ -286,7 +286,8 @@ impl World {
         self.lose_data(host);
     }
 
-    /// One store has another layout, or no two stores agree. No replica may stop.
+    /// One store has another layout, or no two stores agree. No replica may exit, and one that
+    /// knows of a difference is not ready.
     fn deviate_without_majority(&mut self, host: usize) {
         let members = self.members();
         let is_migrated = self.random.one_in(2);
@@ -309,8 +310,24 @@ impl World {
 
         self.probe(host, COMPARISON_TIME);
         self.assert_running(&members, "a difference without a majority");
+        for disputed in members.iter().filter(|host| self.hosts[**host].view().is_disputed) {
+            assert!(!is_migrated, "another layout is taken for a difference");
+            assert!(
+                !self.hosts[*disputed].view().is_ready,
+                "host {disputed} differs, and is ready"
+            );
+            self.count("replicas that serve nothing");
+        }
         self.count("stores that differ without a majority");
         changed.iter().for_each(|host| self.crash(*host, Crash::Process));
+
+        // The repaired stores need no client to find that out.
+        self.clear_defects();
+        let load = self.load.take();
+        self.recover("a dispute does not end", |world| {
+            world.is_whole() && world.hosts.iter().all(|host| !host.view().is_disputed)
+        });
+        self.load = load;
     }
 }
 
@@ -365,9 +382,7 @@ mod tests {
     #[ignore = "slow"]
     fn a_majority_decides_which_store_stops() {
         reach("stores that diverge", 6, true, |world| world.deviate_alone(0));
-        reach("stores that differ without a majority", 6, true, |world| {
-            world.deviate_without_majority(1)
-        });
+        reach("replicas that serve nothing", 6, true, |world| world.deviate_without_majority(1));
     }
 
     #[test]

@@ -46,7 +46,8 @@ fn random_runs_lose_no_acknowledged_write() {
         "stale reads",
         "stale reads at unready replicas",
         "refused request keys",
-        "refused late attempts",
+        "answered late attempts",
+        "retries after long outages",
         "rolling upgrades",
         "old directories",
         "local replicas",
@@ -476,7 +477,7 @@ fn a_store_refuses_an_old_copy_of_its_journals() {
 /// The clock of the log stands still while all replicas are down, and jumps when they have agreed
 /// on the time.
 #[test]
-fn a_request_id_is_kept_for_its_lifetime_also_if_it_is_the_first_after_an_outage() {
+fn an_outage_uses_up_no_request_id() {
     for has_store in [false, true] {
         let mut world = World::new(
             0,
@@ -508,7 +509,7 @@ fn a_request_id_is_kept_for_its_lifetime_also_if_it_is_the_first_after_an_outage
         restart_after(&mut world, 2 * lifetime);
         assert_eq!(
             [submit(&mut world, "late"), submit(&mut world, "late"), submit(&mut world, "early")],
-            [2, 2, 3],
+            [2, 2, 1],
             "{has_store}"
         );
         restart_after(&mut world, lifetime - 60_000);
@@ -520,7 +521,7 @@ fn a_request_id_is_kept_for_its_lifetime_also_if_it_is_the_first_after_an_outage
 #[ignore = "slow"]
 fn requests_survive_long_pauses_and_upgrades() {
     for seed in 0..6 {
-        for script in [World::stay_away, World::upgrade] {
+        for script in [World::stay_away, World::upgrade, World::retry_after_outages] {
             let shape = Shape {
                 replicas: 3,
                 has_disks: true,

@@ -1,11 +1,12 @@
 //! Digests of states and commands. Like the encoding, they go by the names of fields and variants:
 //! `{ debit: 100 }` differs from `{ credit: 100 }`, and equals `{ debit: 100, note: None }`.
 //!
-//! Equal hash maps and hash sets are written in different orders, and serde does not distinguish a
-//! set from a list. A false alarm would end a replica, so states that differ only in an order count
-//! as equal. In a command the order in a list counts: another command would silently not be
-//! executed.
+//! Equal hash maps and hash sets are written in different orders, and only the names of types tell
+//! a set from a list. A false alarm would stop replicas, so in a state the order counts only in a
+//! list that it [stores](origin), and in an answer never. In a command it counts in every list:
+//! another command would silently not be executed.
 
+mod origin;
 #[cfg(test)]
 mod tests;
 mod walk;
@@ -16,6 +17,7 @@ use super::command::CommandId;
 use crate::encoding::Layout;
 use crate::machine::digests::Digest;
 use heardof_core::value::digest_bytes;
+use origin::Frame;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -26,7 +28,15 @@ use walk::Walk;
 const MAX_GUESSES: usize = 256;
 const MAX_GUESSED_BYTES: usize = 4 << 20;
 
-/// The digest of a state or an answer. Adds its fields to `layout`.
+/// Replicas compare the results of [`state_digest`] only if this is equal. Release 0.1.7 has none.
+pub(crate) const STATE_DIGEST_VERSION: u64 = 2;
+
+/// The digest by which replicas compare their states in memory.
+pub(crate) fn state_digest<T: Serialize>(state: &T) -> u64 {
+    Frame::above(&mut |frame| Walk { frame: Some(frame), ..Walk::default() }.run(state).values)
+}
+
+/// The digest of an answer. Adds its fields to `layout`.
 pub(crate) fn unordered_digest<T: Serialize + ?Sized>(
     value: &T,
     layout: Option<&mut Layout>,

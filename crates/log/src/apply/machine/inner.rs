@@ -15,7 +15,7 @@ use crate::machine::waivers::WaiverReport;
 use crate::machine::{Committed, FaultCell, InnerMachine, Milestone, Standstill};
 use crate::request::requests::{CatchUp, Requests};
 use crate::state::command::{Record, RecordKind};
-use crate::state::digest::pair;
+use crate::state::digest::{STATE_DIGEST_VERSION, pair};
 use crate::state::fault::StateFault;
 use crate::{Fault, SnapshotReader, SnapshotWriter};
 use std::collections::BTreeSet;
@@ -73,10 +73,11 @@ impl<S: Replicated> InnerMachine for Machine<S> {
         self.has_clock_moved = self.previous_time < now;
         let has_ids = S::Executor::ANSWERS.0.is_some() || !self.head.completed.is_empty();
         if self.has_clock_moved && has_ids {
-            self.head.completed.expire(now, &mut self.head.horizon);
             let mut requests = self.requests.borrow_mut();
-            requests.clock.set_log_time(now);
-            requests.counters.ids = self.head.completed.len() as u64;
+            requests.retained.pass_time(now, !self.head.completed.is_empty());
+            self.head.completed.expire(now, &mut self.head.horizon, &mut requests.retained);
+            drop(requests);
+            self.publish_ids();
         }
     }
 
@@ -115,7 +116,8 @@ impl<S: Replicated> InnerMachine for Machine<S> {
         }
 
         // Only equal programs have equal digests for equal states.
-        let layout = Some(pair(self.lineage.program().id.0, self.lineage.term_number()));
+        let program = pair(self.lineage.program().id.0, STATE_DIGEST_VERSION);
+        let layout = Some(pair(program, self.lineage.term_number()));
         Some(Box::new(move || job().map(|digest| Digest { layout, ..digest })))
     }
 
@@ -215,7 +217,11 @@ impl<S: Replicated> InnerMachine for Machine<S> {
         }
 
         let term = self.lineage.stored();
-        let head = Head { term, last_index: Some(self.last_command), ..self.head.clone() };
+        let mut head = Head { term, last_index: Some(self.last_command), ..self.head.clone() };
+        if !S::Executor::IS_ON_DISK {
+            head.completed.enclose(self.requests.borrow().retained.items());
+        }
+
         let fault = if injected(Bug::FailedCopyStops) { self.fault.clone() } else { fault };
         self.executor.writer(head, fault)
     }
@@ -254,7 +260,11 @@ impl<S: Replicated> InnerMachine for Machine<S> {
 
     fn commit_own_storage(&mut self, committed: Committed) {
         self.head.last_index = Some(self.last_command);
-        match self.executor.commit(&mut self.head, committed) {
+        self.head.completed.enclose(self.requests.borrow_mut().retained.take_changes());
+        let result = self.executor.commit(&mut self.head, committed);
+        self.head.completed.take_enclosed();
+
+        match result {
             Ok(()) => self.serve(Requests::answer_awaiting),
             Err(fault) => self.fault.set(fault),
         }

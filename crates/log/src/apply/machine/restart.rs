@@ -189,8 +189,7 @@ impl<S: Replicated> Machine<S> {
 
         self.lineage.install(head.term.take(), self.last_command);
         self.dealings.forget_state();
-        self.requests.borrow_mut().counters.ids = head.completed.len() as u64;
-        self.head = head;
+        self.set_head(head);
         self.follow_lineage();
         true
     }

@@ -129,6 +129,12 @@ impl<C> Default for Connections<C> {
 }
 
 impl<C> Connections<C> {
+    /// Those that speak the protocol of the clients.
+    pub(crate) fn clients(&self) -> impl Iterator<Item = ClientId> {
+        let clients = self.all.iter().filter(|(_, it)| matches!(it, Connection::Client(..)));
+        clients.map(|(client, _)| *client)
+    }
+
     pub(crate) fn count_clients(&self) -> usize {
         self.all.values().filter(|connection| matches!(connection, Connection::Client(..))).count()
     }

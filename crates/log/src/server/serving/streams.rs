@@ -201,6 +201,12 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         resumed: Option<u64>,
         exact: Option<Exact>,
     ) {
+        // A copy would give this state a majority.
+        if self.replica.dispute().is_some() {
+            let refusal = Message::NoCopy(b"no majority shares its state");
+            return self.connections.send(to, &refusal);
+        }
+
         let term = self.term_as_authority();
         let Server { outgoing, replica, now, env, connections, .. } = self;
         let Streams { streams, offered, refusal, .. } = &mut outgoing.streams;

@@ -3,7 +3,8 @@
 use super::*;
 use crate::encoding::encode_noting_buffers;
 use serde::de::DeserializeOwned;
-use std::collections::{BTreeMap, BinaryHeap, LinkedList, VecDeque};
+use std::collections::{BTreeMap, BinaryHeap, HashMap, HashSet, LinkedList, VecDeque};
+use std::sync::Arc;
 
 macro_rules! types {
     ($($item:item)*) => { $(#[derive(Serialize, Deserialize)] $item)* };
@@ -156,4 +157,82 @@ fn everything_counts_but_the_order_of_elements() {
         (digest(&vec![vec![1], vec![2, 3]]), digest(&vec![vec![1, 2], vec![3]])),
     ];
     assert_eq!(different.iter().position(|(one, other)| one == other), None);
+}
+
+#[test]
+fn the_order_of_a_stored_list_counts_in_a_state() {
+    #[derive(Serialize)]
+    enum Queue<T> {
+        Open { waiting: T },
+    }
+
+    #[derive(Serialize)]
+    struct Listed {
+        list: Vec<u8>,
+    }
+
+    fn differs<T: Serialize>(of: fn(Vec<u8>) -> T) -> bool {
+        let [one, other] = [[1, 2], [2, 1]].map(|it| Queue::Open { waiting: of(it.into()) });
+        state_digest(&one) != state_digest(&other)
+    }
+    let all = [
+        differs(|list| list),
+        differs(VecDeque::from),
+        differs(Vec::into_boxed_slice),
+        differs(|list| (0, Some(Box::new(list)))),
+        differs(|list| vec![vec![list]]),
+        differs(|list| HashSet::from([list])),
+        differs(|list| HashMap::from([("key", Flat { inner: Listed { list } })])),
+    ];
+    assert_eq!(all, [true; 7]);
+}
+
+#[test]
+fn the_order_of_a_hash_set_never_counts_in_a_state() {
+    type Set = HashSet<u32>;
+    fn listed(set: &Set) -> Vec<u32> {
+        set.iter().copied().collect()
+    }
+    fn as_list<S: serde::Serializer>(set: &Set, out: S) -> Result<S::Ok, S::Error> {
+        listed(set).serialize(out)
+    }
+
+    /// Writes the set in one of several ways.
+    struct Written(Arc<Set>, u8);
+    impl Serialize for Written {
+        fn serialize<S: serde::Serializer>(&self, out: S) -> Result<S::Ok, S::Error> {
+            #[derive(Serialize)]
+            struct Shadow<T> {
+                items: T,
+            }
+
+            let list = listed(&self.0);
+            match self.1 {
+                0 => self.0.serialize(out),
+                1 => list.serialize(out),
+                2 => list[..].serialize(out),
+                3 => vec![list].serialize(out),
+                4 => Shadow { items: list }.serialize(out),
+                5 => Shadow { items: &list[..] }.serialize(out),
+                6 => Box::new(Shadow { items: list }).serialize(out),
+                7 => BTreeMap::from([(0, list)]).serialize(out),
+                8 => out.serialize_some(&list[..]),
+                _ => out.collect_seq([list]),
+            }
+        }
+    }
+
+    #[derive(Serialize)]
+    struct Members {
+        #[serde(serialize_with = "as_list")]
+        converted: Set,
+        written: Vec<Written>,
+    }
+
+    for way in 0..10 {
+        // Each set has its own hasher.
+        let set = || Set::from_iter(0..50);
+        let state = || Members { converted: set(), written: vec![Written(set().into(), way)] };
+        assert_eq!(state_digest(&state()), state_digest(&state()), "way {way}");
+    }
 }

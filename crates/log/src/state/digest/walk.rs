@@ -1,5 +1,6 @@
 //! Computes all hashes of a value in one pass: `Walk::default().run(&value).values`.
 
+use super::origin::{Frame, Origin};
 use crate::encoding::Layout;
 use heardof_core::value::digest_bytes;
 use serde::ser::{self, Serialize, Serializer};
@@ -15,6 +16,8 @@ const MAX_LAYOUT_DEPTH: u32 = 10;
 pub(super) struct Walk<'a> {
     /// The order in the lists of the standard library counts.
     pub(super) is_ordered: bool,
+    /// With a frame, it counts in those of them that are [stored](Origin).
+    pub(super) frame: Option<Frame>,
     pub(super) layout: Option<&'a mut Layout>,
     /// Fields that this layout lacks count as empty.
     pub(super) known: Option<&'a Layout>,
@@ -69,7 +72,8 @@ fn text(text: &str) -> u64 {
 
 impl Walk<'_> {
     pub(super) fn run<T: Serialize + ?Sized>(&mut self, value: &T) -> Hashes {
-        Place { walk: self, path: 0, depth: 0 }.hash(value)
+        let origin = if self.frame.is_some() { Origin::Stored("") } else { Origin::Temporary };
+        Place { walk: self, path: 0, depth: 0, origin }.hash(value)
     }
 }
 
@@ -134,15 +138,24 @@ struct Place<'w, 'a> {
     walk: &'w mut Walk<'a>,
     path: u64,
     depth: u32,
+    origin: Origin,
 }
 
 impl<'w, 'a> Place<'w, 'a> {
-    fn hash<T: Serialize + ?Sized>(self, value: &T) -> Hashes {
+    fn hash<T: Serialize + ?Sized>(mut self, value: &T) -> Hashes {
+        if let Some(frame) = self.walk.frame {
+            self.origin = self.origin.of(value, frame);
+        }
         value.serialize(self).unwrap_or_default()
     }
 
     fn child(&mut self, step: u64) -> Place<'_, 'a> {
-        Place { walk: self.walk, path: pair(self.path, step), depth: self.depth + 1 }
+        Place {
+            walk: self.walk,
+            path: pair(self.path, step),
+            depth: self.depth + 1,
+            origin: self.origin,
+        }
     }
 
     fn note(&mut self, name: u64, is_used: bool) {
@@ -349,19 +362,26 @@ impl<'w, 'a> Serializer for Place<'w, 'a> {
     }
 
     methods! { self -> Parts<'w, 'a>:
-        serialize_seq(_: Option<usize>) = self.parts(Kind::Sequence);
+        serialize_seq(_: Option<usize>) =
+            Place { origin: Origin::Temporary, ..self }.parts(Kind::Sequence);
         serialize_map(_: Option<usize>) = self.parts(Kind::Map);
         serialize_tuple(_: usize) = self.parts(Kind::Tuple);
         serialize_tuple_struct(_: &str, _: usize) = self.parts(Kind::Tuple);
         serialize_tuple_variant(_: &str, index: u32, name: &str, _: usize) =
             self.variant(Kind::Tuple, index, name);
-        serialize_struct(_: &str, _: usize) = self.parts(Kind::Map);
+        serialize_struct(name: &str, _: usize) =
+            Place { origin: self.origin.of_fields(name), ..self }.parts(Kind::Map);
         serialize_struct_variant(_: &str, index: u32, name: &str, _: usize) =
             self.variant(Kind::Map, index, name);
     }
 
-    fn collect_seq<I: IntoIterator<Item: Serialize>>(self, elements: I) -> Result<Hashes, Error> {
-        let is_ordered = self.walk.is_ordered && is_list(type_name::<I>());
+    fn collect_seq<I: IntoIterator<Item: Serialize>>(
+        mut self,
+        elements: I,
+    ) -> Result<Hashes, Error> {
+        self.origin = self.origin.of_elements::<I>();
+        let is_stored = matches!(self.origin, Origin::Element);
+        let is_ordered = (self.walk.is_ordered || is_stored) && is_list(type_name::<I>());
         let mut parts = self.parts(Kind::Sequence);
         for element in elements {
             let element = parts.place.child(0).hash(&element);
@@ -370,6 +390,18 @@ impl<'w, 'a> Serializer for Place<'w, 'a> {
             } else {
                 parts.add_unordered(element);
             }
+        }
+        Ok(parts.finish())
+    }
+
+    fn collect_map<K: Serialize, V: Serialize, I: IntoIterator<Item = (K, V)>>(
+        mut self,
+        entries: I,
+    ) -> Result<Hashes, Error> {
+        self.origin = self.origin.of_elements::<I>();
+        let mut parts = self.parts(Kind::Map);
+        for (key, value) in entries {
+            ser::SerializeMap::serialize_entry(&mut parts, &key, &value)?;
         }
         Ok(parts.finish())
     }
