@@ -25,7 +25,7 @@ const PLACEHOLDER: &str = "starter";
 const MANIFEST: &str = include_str!("../template/Cargo.toml.in");
 
 const TEMPLATE: [(&str, &str); 6] = [
-    (".gitignore", "/target\n/data\n"),
+    (".gitignore", "/target\n/data\n*.key\n*.sign\n"),
     ("cluster.toml", include_str!("../template/cluster.toml")),
     ("src/algorithm.proof", include_str!("../template/src/algorithm.proof")),
     ("src/algorithm.rs", include_str!("../template/src/algorithm.rs")),

@@ -26,7 +26,10 @@ pub(crate) fn assumed(entry: &Entry) -> Vec<String> {
 
 /// The cluster file, if it fits the algorithm and the arguments.
 fn cluster_of(entry: &Entry, args: &args::Run) -> Result<Cluster, Failure> {
-    let cluster = Cluster::read(&args.cluster)?;
+    let mut cluster = Cluster::read(&args.cluster)?;
+    if args.insecure {
+        cluster.protection = heardof_net::Protection::Waived;
+    }
     cluster.accepts(entry.machine.algorithm(), cluster.recovery == Some(Recovery::Disk))?;
     if args.id >= cluster.n() {
         let message = format!(
@@ -187,12 +190,6 @@ pub(crate) fn certificates(args: &args::Certificates) -> Result<Verdict, Failure
     let has = |file| cluster.certificates.join(file).exists();
 
     if args.renew {
-        if !has("ca.key") {
-            return Err(Failure::usage(format!(
-                "--renew: {folder} has no ca.key; copy it there. If it is lost, or release 0.1.4 \
-                 has discarded it, see `heardof manual store-access#replace-the-authority`"
-            )));
-        }
         issuance.renew(&cluster)?;
         println!("{folder}: renewed two files for each process, such as p0.pem and p0.key");
     } else if has(heardof_net::AUTHORITY) && has("signers.pem") {
@@ -215,7 +212,11 @@ pub(crate) fn certificates(args: &args::Certificates) -> Result<Verdict, Failure
         );
     }
 
-    println!("the certificates are {issuance} (--days); store ca.key offline, for --renew");
+    let key = heardof_net::authority_key(&cluster.certificates);
+    println!(
+        "the certificates are {issuance} (--days); store {} offline, for --renew",
+        key.display()
+    );
     Ok(Verdict::Holds)
 }
 

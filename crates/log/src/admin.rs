@@ -2,20 +2,19 @@
 //! replica accepts requests. If the replicas have a secret ([`Config::secret`]), the
 //! caller must know it.
 
+mod access;
 mod operations;
 
+pub use access::Access;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use operations::read_answers;
 
-use crate::cluster::members::{CHANGE_TIMEOUT, Change, Members};
-use crate::config::redacted;
-use crate::message::{self, Envelope, Message, hello};
+use crate::cluster::members::{CHANGE_TIMEOUT, Change, Members, REMOVED_NAME};
+use crate::message::{self, Envelope, Message};
 use crate::progress::{Heartbeat, Progress};
 use crate::{Config, Location};
-use heardof_net::{Address, Deadline, NetError};
-use std::fmt;
+use heardof_net::{Address, Channel, Deadline, NetError, Protection};
 use std::io;
-use std::path::Path;
 use std::time::Duration;
 
 /// How long an answer may take.
@@ -24,43 +23,6 @@ const PATIENCE: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(20);
 /// How often a closed connection is tried again.
 const RECONNECTS: usize = 25;
-
-/// The credentials for admin requests.
-#[derive(Clone, Default)]
-pub struct Access {
-    secret: String,
-    certificate: Option<heardof_net::Access>,
-}
-
-impl fmt::Debug for Access {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Access")
-            .field("secret", &redacted(&self.secret))
-            .field("has_certificate", &self.certificate.is_some())
-            .finish()
-    }
-}
-
-impl Access {
-    /// Takes the replicas' secret (empty if they have none) and, for TLS, a folder with the
-    /// certificate of a replica or of an [operator](crate::Builder::operators).
-    ///
-    /// # Errors
-    /// If there is no certificate.
-    pub fn of(secret: &str, certificates: Option<&Path>) -> Result<Access, NetError> {
-        Ok(Access {
-            secret: secret.into(),
-            certificate: certificates.map(heardof_net::Access::open).transpose()?,
-        })
-    }
-}
-
-/// What a connection with this question begins with.
-pub(crate) fn request(access: &Access, question: &str) -> Vec<u8> {
-    let mut out = hello(&access.secret);
-    Message::Text(question).encode(&mut out);
-    out
-}
 
 /// A replica closes its connections for a moment when the members change.
 fn is_reconnecting(error: &io::Error) -> bool {
@@ -74,30 +36,52 @@ fn is_reconnecting(error: &io::Error) -> bool {
 
 /// A replica that expects TLS or another secret closes the connection without an answer.
 fn closed() -> io::Error {
-    let why = "the connection was closed; is this the client address of a running replica, is the \
-               secret right, and is the certificate that of a replica or of a listed operator?";
+    let why = "the connection was closed; is this the client address of a running replica, does it \
+               need a password or TLS, and is the certificate that of a replica or of a listed \
+               operator?";
     io::Error::new(io::ErrorKind::UnexpectedEof, why)
+}
+
+/// Sends a message, and reads the first one of the answer with its length.
+fn exchange(channel: &mut Channel, question: &[u8], patience: Duration) -> io::Result<Vec<u8>> {
+    let is_whole = |answer: &[u8]| message::split(answer).is_some();
+    // The time-out of the socket does not end an answer that trickles in.
+    let deadline = Deadline::after(patience);
+    let is_over =
+        |answer: &[u8]| is_whole(answer) || !answer.is_empty() && deadline.remaining().is_none();
+
+    let answer = channel.ask(question, is_over)?;
+    if is_whole(&answer) { Ok(answer) } else { Err(io::ErrorKind::WouldBlock.into()) }
+}
+
+/// Words the errors that a socket reports without a cause.
+fn explain(error: io::Error, patience: Duration) -> io::Error {
+    match error.kind() {
+        io::ErrorKind::WouldBlock => {
+            io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {patience:?}"))
+        }
+        io::ErrorKind::UnexpectedEof => closed(),
+        _ => error,
+    }
+}
+
+/// Fails if the replica has refused the certificate.
+fn accepted(answer: &str) -> io::Result<&str> {
+    if answer == REMOVED_NAME {
+        return Err(io::Error::new(io::ErrorKind::PermissionDenied, REMOVED_NAME));
+    }
+    Ok(answer)
 }
 
 /// One question, one answer.
 fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String> {
-    let out = request(access, question);
-    let is_whole = |answer: &[u8]| message::split(answer).is_some();
-    // The time-out of the socket does not end an answer that trickles in.
-    let deadline = Deadline::after(PATIENCE);
-    let is_over =
-        |answer: &[u8]| is_whole(answer) || !answer.is_empty() && deadline.remaining().is_none();
-    let silent =
-        || io::Error::new(io::ErrorKind::TimedOut, format!("no answer within {PATIENCE:?}"));
-    let answer =
-        match heardof_net::ask(address, access.certificate.as_ref(), &out, PATIENCE, is_over) {
-            Ok(answer) if is_whole(&answer) => answer,
-            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Err(closed()),
-            Err(error) if error.kind() != io::ErrorKind::WouldBlock => return Err(error),
-            _ => return Err(silent()),
-        };
-    let text = message::split(&answer).and_then(|(first, _)| Envelope::new(first)?.text());
-    text.map(String::from).ok_or_else(|| io::Error::other("the answer is not valid UTF-8"))
+    access.with_channel(address, PATIENCE, |mut channel| {
+        let answer = exchange(&mut channel, &Message::Text(question).to_bytes(), PATIENCE)
+            .map_err(|error| explain(error, PATIENCE))?;
+        let text = message::split(&answer).and_then(|(first, _)| Envelope::new(first)?.text());
+        let text = text.ok_or_else(|| io::Error::other("the answer is not valid UTF-8"))?;
+        accepted(text).map(String::from)
+    })
 }
 
 /// Requests to the replica at a client address. All of them block, and fail if no replica answers
@@ -120,10 +104,16 @@ impl Admin {
     /// # Errors
     /// If there is no certificate.
     pub fn of(config: &Config, address: Address) -> Result<Admin, NetError> {
-        let mut access = Access::of(&config.secret, config.certificates.as_deref())?;
-        let server = config.certificate_holder_at(&address);
-        access.certificate = access.certificate.map(|tls| tls.expecting(server));
-        Ok(Admin { access, address })
+        Admin::with_protection(config, Protection::default(), address)
+    }
+
+    pub(crate) fn with_protection(
+        config: &Config,
+        protection: Protection,
+        address: Address,
+    ) -> Result<Admin, NetError> {
+        let access = Access::load(&config.secret, config.certificates.as_deref(), protection)?;
+        Ok(Admin { access: access.expecting(config.certificate_holder_at(&address)), address })
     }
 
     /// The members, as that replica knows them.
@@ -201,6 +191,7 @@ fn repeat(
                 // The change has just begun.
                 _ => {}
             },
+            Err(error) if error.kind() == io::ErrorKind::PermissionDenied => return Err(error),
             Err(_) => at = others.next().unwrap_or(at),
         }
         std::thread::park_timeout(PAUSE);

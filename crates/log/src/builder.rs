@@ -229,6 +229,14 @@ impl Builder {
         self
     }
 
+    /// Starts this replica although others could read or change its data: beyond loopback without
+    /// [TLS](Config::certificates) or without credentials for clients, with a key that all users can
+    /// read, or beside the authority's key. `HEARDOF_INSECURE=1` in the environment does the same.
+    pub fn insecure(mut self) -> Builder {
+        self.settings.protection = heardof_net::Protection::Waived;
+        self
+    }
+
     /// Lets the certificates with these DNS names act as an [operator](crate::admin), for example
     /// `operators(["backup.example.com"])`. Of the other certificates that the authority has signed,
     /// only those of replicas may. Give all replicas the same names.

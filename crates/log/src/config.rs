@@ -1,13 +1,13 @@
 //! How a replica is set up.
 
 mod cluster_file;
+pub(crate) mod exposure;
 pub(crate) mod settings;
 
-use crate::events::{COMMAND_FAILED, UNPROVED};
+use crate::events::print_warning;
 use crate::{Event, Location};
 use heardof_net::{Address, SharedThread};
 use std::fmt;
-use std::io::Write;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -19,8 +19,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_millis(50);
 pub struct Config {
     /// The index of this replica in the address lists.
     pub me: usize,
-    /// The addresses for consensus traffic. Without [certificates](Config::certificates), they must
-    /// be reachable only by replicas.
+    /// The addresses for consensus traffic.
     pub peer_addresses: Vec<Address>,
     /// The addresses at which replicas accept forwarded commands and catch-up requests.
     pub client_addresses: Vec<Address>,
@@ -33,11 +32,11 @@ pub struct Config {
     /// survive as long as a majority does not crash, and the replica
     /// [warns](crate::Builder::in_memory).
     pub storage: Option<PathBuf>,
-    /// The secret with which replicas authenticate to each other at the client addresses; empty for
-    /// none.
+    /// The secret that replicas and operators prove to each other; empty for none. It should be long
+    /// and random.
     pub secret: String,
     /// The folder with this replica's certificate ([`Location::certificate_names`]) and that of the
-    /// authority: then all connections use TLS.
+    /// authority: then all connections use TLS. Any address beyond loopback needs it.
     pub certificates: Option<PathBuf>,
     /// The version of proposed commands; `None` means the newest [version](crate::State::VERSION)
     /// that all replicas understand. Set the old version here to keep the way back to the old
@@ -51,14 +50,13 @@ pub struct Config {
     /// Returns true to stop the replica. It first answers the commands it has accepted, and hands
     /// over if it leads.
     pub ends: fn() -> bool,
-    /// Receives events for the operator, on the replica's thread. The default prints the warnings
-    /// `unprotected`, `no_storage`, `panic_aborts`, `unproved` and `command_failed` to standard
-    /// error.
+    /// Receives events for the operator, on the replica's thread. The default prints all warnings to
+    /// standard error.
     pub on_event: fn(&Event),
 }
 
 impl Config {
-    /// Replica `me` of those at these addresses: without a disk, in a private network.
+    /// Replica `me` of those at these addresses: without a disk, a secret or certificates.
     pub fn new(
         me: usize,
         peer_addresses: Vec<SocketAddr>,
@@ -77,7 +75,7 @@ impl Config {
             compare_every: Duration::from_secs(300),
             thread: None,
             ends: || false,
-            on_event: print_if_unsafe,
+            on_event: print_warning,
         }
     }
 
@@ -147,22 +145,8 @@ impl Config {
         }
         Ok(all)
     }
-
-    /// A warning if other machines can reach this client address, and need no credentials there.
-    pub(crate) fn access_warning(&self, clients: &Address) -> Option<Event> {
-        let host = clients.host();
-        let is_loopback = host
-            .parse()
-            .map_or(host == "localhost", |ip: std::net::IpAddr| ip.to_canonical().is_loopback());
-        let why = "without a secret or certificates, anybody who reaches this address can read \
-                   the state and remove replicas";
-        let is_open = !is_loopback && self.secret.is_empty() && self.certificates.is_none();
-        is_open.then(|| Event::warn(UNPROTECTED).with("clients", clients).with("why", why))
-    }
 }
 
-/// The name of the warning that anybody who reaches the client address can act as a replica.
-const UNPROTECTED: &str = "unprotected";
 const NO_STORAGE: &str = "no_storage";
 const PANIC_ABORTS: &str = "panic_aborts";
 
@@ -178,13 +162,6 @@ pub(crate) fn abort_warning() -> Option<Event> {
     let why = "the profile has `panic = 'abort'`, so a command that panics ends the process of \
                every replica; use `panic = 'unwind'`";
     cfg!(panic = "abort").then(|| Event::warn(PANIC_ABORTS).with("why", why))
-}
-
-fn print_if_unsafe(event: &Event) {
-    if [UNPROTECTED, NO_STORAGE, PANIC_ABORTS, UNPROVED, COMMAND_FAILED].contains(&event.event) {
-        // A program without a standard error stream runs all the same.
-        let _ = writeln!(std::io::stderr(), "heardof-log: {event}");
-    }
 }
 
 /// Shows whether there is a secret, but not which.
@@ -218,21 +195,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_open_port_is_reported_and_a_secret_is_not_printed() {
-        let open = Config::new(0, vec![], vec![]);
-        let protected = Config { secret: "sesame".into(), ..open.clone() };
-        for (address, is_reachable) in [
-            ("127.0.0.2:1", false),
-            ("[::1]:1", false),
-            ("localhost:1", false),
-            ("0.0.0.0:1", true),
-            ("db:1", true),
-        ] {
-            let warns = |config: &Config| {
-                config.access_warning(&address.parse().expect("an address")).is_some()
-            };
-            assert_eq!((warns(&open), warns(&protected)), (is_reachable, false), "{address}");
-        }
+    fn a_secret_is_not_printed() {
+        let protected = Config { secret: "sesame".into(), ..Config::new(0, vec![], vec![]) };
         let access = crate::admin::Access::of("sesame", None).expect("no certificate is needed");
         assert!(!format!("{protected:?} {access:?}").contains("sesame"));
     }

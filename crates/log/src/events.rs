@@ -1,6 +1,7 @@
 //! Events of a replica, for its operator.
 
 use std::fmt::{self, Display};
+use std::io::Write;
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -65,6 +66,14 @@ impl Display for Details<'_> {
             if is_word { write!(f, " {name}={value}")? } else { write!(f, " {name}={value:?}")? }
         }
         Ok(())
+    }
+}
+
+/// What becomes of an event if the program has no callback.
+pub(crate) fn print_warning(event: &Event) {
+    if event.level == Level::Warn {
+        // One write keeps the line whole. A program without a standard error stream runs all the same.
+        let _ = std::io::stderr().write_all(format!("heardof-log: {event}\n").as_bytes());
     }
 }
 

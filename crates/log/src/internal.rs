@@ -12,7 +12,7 @@ pub use crate::disk::Disk;
 pub use crate::events::date;
 pub use crate::replica::{Replica, WINDOW};
 pub use crate::request::waiters::Waiters;
-pub use crate::server::is_equal;
+pub use crate::secret::is_equal;
 #[cfg(feature = "canaries")]
 pub use crate::{
     injected_bug::{Bug, inject},

@@ -110,6 +110,7 @@ mod remedies;
 mod replica;
 mod request;
 mod run;
+mod secret;
 mod server;
 #[cfg(any(test, feature = "testing"))]
 #[cfg_attr(not(test), allow(dead_code, reason = "`testing` injects only some of the faults"))]

@@ -28,7 +28,14 @@ pub(crate) const MAX_MESSAGE_BYTES: usize = 512 * 1024;
 /// A request, or the answer to one.
 #[derive(PartialEq, Eq, Debug)]
 pub(crate) enum Message<'a> {
-    /// The first message, if the replicas have a secret.
+    /// The first message, if the replicas have a [secret](crate::secret).
+    Challenge([u64; 2]),
+    /// The second and the third one, with the nonce of the callee.
+    Proof {
+        nonce: [u64; 2],
+        tag: [u8; 32],
+    },
+    /// What release 0.1.7 sends and expects instead.
     Secret(&'a [u8]),
     /// Question and answer have this form.
     Heartbeat(Box<Heartbeat>),
@@ -202,6 +209,8 @@ mod kind {
     pub(super) const ANSWERS: u8 = 23;
     pub(super) const ASK_TRIAL: u8 = 24;
     pub(super) const TRIAL: u8 = 25;
+    pub(super) const CHALLENGE: u8 = 30;
+    pub(super) const PROOF: u8 = 31;
 }
 
 /// The bodies that tell messages of one kind apart.
@@ -211,15 +220,6 @@ const STATELESS: u8 = 3;
 const REPLACING: u8 = 4;
 const POLL: &[u8] = &[1];
 const VERSION: &str = "version-2";
-
-/// What a connection with a replica begins with.
-pub(crate) fn hello(secret: &str) -> Vec<u8> {
-    let mut out = vec![HELLO];
-    if !secret.is_empty() {
-        Message::Secret(secret.as_bytes()).encode(&mut out);
-    }
-    out
-}
 
 /// The length that the first message announces, once that has arrived.
 #[inline]
@@ -242,6 +242,8 @@ impl Message<'_> {
 
     pub(crate) fn encode(&self, out: &mut Vec<u8>) {
         match *self {
+            Message::Challenge(nonce) => put(out, kind::CHALLENGE, &nonce, &[]),
+            Message::Proof { nonce, tag } => put(out, kind::PROOF, &nonce, &tag),
             Message::Secret(secret) => put(out, kind::SECRET, &[0], secret),
             Message::Heartbeat(ref beat) => put_text(out, &beat.to_string()),
 
@@ -338,8 +340,9 @@ impl<'a> Envelope<'a> {
         Some(Envelope { kind, word, body })
     }
 
-    pub(crate) fn secret(&self) -> Option<&'a [u8]> {
-        (self.kind == kind::SECRET).then_some(self.body)
+    #[inline]
+    pub(crate) fn is_authentication(&self) -> bool {
+        matches!(self.kind, kind::CHALLENGE | kind::PROOF | kind::SECRET)
     }
 
     /// The text of a heartbeat, of the members, or of a reply.
@@ -355,7 +358,7 @@ impl<'a> Envelope<'a> {
     /// An operator shows no credentials.
     #[inline]
     pub(crate) fn may_be_anonymous(&self) -> bool {
-        matches!(self.kind, kind::SECRET | kind::TEXT)
+        self.kind == kind::TEXT
     }
 
     /// Whether it brings or offers slots of the sender's log.
@@ -371,6 +374,10 @@ impl<'a> Envelope<'a> {
         let forward = |reason| Message::Forward { reason, incarnation: word, records: self.body };
 
         Some(match kind {
+            kind::CHALLENGE => Message::Challenge([word, last_word(body)?]),
+            kind::PROOF => {
+                Message::Proof { nonce: [word, take_word(&mut body)?], tag: body.try_into().ok()? }
+            }
             kind::SECRET => Message::Secret(body),
             kind::TEXT => decode_text(self.text()?, sender),
             kind::PROPOSE => forward(ForwardReason::Propose),

@@ -24,6 +24,7 @@ pub use restore::{RestoreError, Restored};
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use skip::Skip;
 
+use crate::config::exposure;
 use crate::config::settings::Settings;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
@@ -32,9 +33,11 @@ use crate::machine::Milestone;
 use crate::operation::CloseOnDrop;
 use crate::platform::environment::Environment;
 use crate::server::{Beginning, Ending, Parts, Segmented, Server};
-use crate::{Config, Event, Location, Members, Protocol, Setup, StateMachine};
+use crate::{Event, Location, Members, Protocol, Setup, StateMachine};
 use heardof_core::Pid;
-use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind, serve_on};
+use heardof_net::{
+    Address, Cluster, NetError, Protection, Scheduler, Served, TransportKind, serve_on,
+};
 
 /// How a replica enters the cluster.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -49,7 +52,7 @@ pub enum Start {
 }
 
 /// Replicates `machine` for clients that speak `protocol`, until this replica is removed from the
-/// others, or [asked to end](Config::ends). [`Builder::run`](crate::Builder::run) also joins a
+/// others, or [asked to end](crate::Config::ends). [`Builder::run`](crate::Builder::run) also joins a
 /// cluster, and has further settings.
 ///
 /// A sum that any number of clients add to, a number a line:
@@ -112,6 +115,11 @@ pub(crate) fn serve<S: StateMachine, F: Protocol>(
     machine: S,
     protocol: F,
 ) -> Result<Served, NetError> {
+    if !protocol.authenticates_clients() {
+        exposure::check_tls(config, None)
+            .and_then(|()| exposure::check_open_protocol(config))
+            .map_err(|why| ReplicaError::Config(why).into_public("configuration"))?;
+    }
     let admission = Admission::ask(&Environment::os(), config, start)
         .map_err(|error| error.into_public("configuration"))?;
     let served = Scheduler::block_on(async |scheduler| {
@@ -177,9 +185,7 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);
     let mut directory = admission.directory(config, &parts.0)?;
-    config
-        .access_warning(config.listen.clients.as_ref().unwrap_or(&own.clients))
-        .inspect(|warning| config.events.emit(warning));
+    exposure::warning(config).inspect(|warning| config.events.emit(warning));
     let mut beginning = Beginning::Start;
     loop {
         let mut cluster = cluster(config, &mut members, me, own)?;
@@ -222,7 +228,7 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
 /// The cluster of an epoch. A learner adds itself to the members, for it listens at its addresses,
 /// too.
 fn cluster(
-    config: &Config,
+    config: &Settings,
     members: &mut Members,
     me: Pid,
     own: &Location,
@@ -235,6 +241,10 @@ fn cluster(
         (cluster.transport, cluster.certificates) = (TransportKind::Tls, folder.clone());
         cluster.holders =
             members.list.iter().map(|member| config.certificate_holder(member.peer)).collect();
+        cluster.protection = config.protection;
+    } else {
+        // These addresses are identities. The admission has checked the real ones.
+        cluster.protection = Protection::Waived;
     }
     Ok(cluster)
 }

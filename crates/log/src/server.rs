@@ -15,6 +15,7 @@
 //! | `service` | the steps of a turn, as the node calls them |
 //! | `clients`, `protocol` | connections and their limits; what a protocol may ask of the replica |
 //! | `peers`, `redial`, `dispatch` | the links to the other replicas; when one is given up; the handler of each message |
+//! | `authentication`, `dismissal` | the proofs of the secret; what the certificate of a removed member is told |
 //! | `scout` | asks at configured addresses that are not those of members |
 //! | `heartbeats`, `peer_table` | asks the others how far they are; keeps their reports |
 //! | `timing`, `topology`, `comparison` | how long they take; which of them reach each other; whether they have the same state |
@@ -33,11 +34,13 @@
 //! | `operations`, `renewal` | transfers of the leadership, snapshots on demand, backups; new and expiring certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
 
+mod authentication;
 mod catch_up;
 mod clients;
 mod clocks;
 mod command_versions;
 mod comparison;
+mod dismissal;
 mod dispatch;
 mod events;
 mod fetching;
@@ -70,6 +73,7 @@ mod transfer;
 mod warm_up;
 
 pub use crate::metrics::Figures;
+use authentication::Authentication;
 use catch_up::CatchUp;
 use clients::connections::{Connection, Connections, Flow, WAITING};
 use clients::embedded::Sessions;
@@ -79,7 +83,6 @@ use clients::waiting::Waiting;
 use clocks::Clocks;
 use command_versions::CommandVersions;
 use comparison::Comparison;
-pub use dispatch::is_equal;
 use events::Events;
 use formats::Negotiation;
 use founders::FoundingReports;
@@ -172,6 +175,7 @@ pub(crate) struct Server<S, F: Protocol> {
 
     // The other replicas.
     peers: Peers,
+    authentication: Authentication,
     table: PeerTable,
     heartbeats: Schedule,
     scout: Scout,
@@ -243,6 +247,12 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             comparison: Comparison::new(env, config, &mut replica),
             operations: Operations::new(config),
             operators: Operators::new(config),
+            authentication: Authentication::new(
+                &config.secret,
+                replica.incarnation(),
+                n,
+                config.certificates.is_some() && replica.is_learner(),
+            ),
             scout: Scout::new(config, &directory, &members),
             rivals: Rivals::default(),
             clocks: Clocks::default(),
@@ -363,6 +373,13 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     /// Writes what a turn has produced to the connections.
     pub(crate) fn write_to(&mut self, clients: &mut impl Network) {
+        // No step of the writing uses it, except through the guard.
+        let mut authentication = std::mem::take(&mut self.authentication);
+        self.write_guarded(&mut authentication.guard(clients, self.now));
+        self.authentication = authentication;
+    }
+
+    fn write_guarded(&mut self, clients: &mut impl Network) {
         self.begin_embedded(clients);
         self.connections.update_overflow(clients);
         self.answer_clients(clients);
@@ -513,7 +530,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let connection = all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
             let flow = || Flow::new(client, sessions, replica);
-            let Some(identified) = connection.identified(bytes, peers, flow) else {
+            let trust = self.authentication.first_trust();
+            let Some(identified) = connection.identified(bytes, peers, trust, flow) else {
                 operators.refuse(client).inspect(|event| events.emit(event));
                 return None;
             };

@@ -32,6 +32,7 @@ mod inputs;
 mod integrity;
 mod migration;
 mod rules;
+mod scrub;
 mod session;
 mod stored_dates;
 mod temporary;
@@ -44,7 +45,8 @@ pub use crate::__sqlite_driver as driver;
 pub use binding::Driver;
 pub use error::Rejection;
 
-use crate::{Answers, Commit, DiskSnapshot, DiskState, Entry, StorageError, ViewOnDisk};
+use crate::events::{EventSink, print_warning};
+use crate::{Answers, Commit, DiskSnapshot, DiskState, Entry, Event, StorageError, ViewOnDisk};
 use binding::{Access, Handle};
 use files::Directory;
 use inputs::Inputs;
@@ -57,6 +59,7 @@ use std::cell::Cell;
 use std::marker::PhantomData;
 use std::ops::Deref;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 use tempfile::NamedTempFile;
@@ -123,6 +126,7 @@ pub struct Sqlite<T: Tables> {
     /// How many milliseconds `'now'` is before the time of an entry.
     clock_offset: i64,
     views: Cell<ViewGate>,
+    report: Box<dyn Fn(&Event) + Send + Sync>,
     /// Its lock is released after the connection is closed.
     directory: Directory,
 }
@@ -165,6 +169,8 @@ impl<T: Tables> Sqlite<T> {
 
         let connection = ReadOnly { session, driver: PhantomData };
         let views = Cell::new(ViewGate::new());
+        // A vacuum may fail before any replica has the database.
+        let events = EventSink::new("", Arc::new(print_warning));
         let mut database = Sqlite {
             connection,
             layout,
@@ -172,6 +178,7 @@ impl<T: Tables> Sqlite<T> {
             has_other_schema,
             clock_offset: 0,
             views,
+            report: Box::new(move |event| events.emit(event)),
             directory,
         };
         if database.directory.is_vacuum_due() {
@@ -187,8 +194,8 @@ impl<T: Tables> Sqlite<T> {
             Ok(file) => self.replace(file)?,
             // The database is as it was, so the replica goes on.
             Err(error) => {
-                let event = "vacuum_failed";
-                tracing::warn!(target: "heardof_log", event, "{event} {path:?}: {}", error.message);
+                let event = Event::warn("vacuum_failed").with("file", path.display());
+                (self.report)(&event.with("why", error.message));
             }
         }
         Ok(self.directory.end_vacuum()?)
@@ -290,6 +297,10 @@ impl<T: Tables> DiskState for Sqlite<T> {
         self.has_other_schema
     }
 
+    fn set_reporter(&mut self, report: Box<dyn Fn(&Event) + Send + Sync>) {
+        self.report = report;
+    }
+
     fn is_batch_full(&self) -> bool {
         self.connection.session.is_batch_full()
     }
@@ -321,9 +332,9 @@ impl<T: Tables> ViewOnDisk for Sqlite<T> {
         self.views.set(gate);
 
         if admission == Admission::OpenAfterPause {
-            let event = "wal_too_long";
+            let event = Event::warn("wal_too_long").with("file", path.display());
             let why = "an open view keeps the write-ahead log from restarting; drop it";
-            tracing::warn!(target: "heardof_log", event, wal_bytes, "{event} {path:?}: {why}");
+            (self.report)(&event.with("wal_bytes", wal_bytes).with("why", why));
         }
         admission != Admission::Wait
     }

@@ -75,8 +75,7 @@ fn every_event_has_its_meaning_and_remedy() {
     let code = ["crates/log/src", "crates/store/src"].map(|it| shipped_code(&in_project(it)));
     let code = code.concat();
 
-    // A state has no sink for events, and gives its own to `tracing`.
-    let mut names = BTreeSet::from_iter(after(&code, "let event = ").filter_map(literal));
+    let mut names = BTreeSet::new();
     for call in after(&code, "Event::info").chain(after(&code, "Event::warn")) {
         // `Event::warn` itself passes its argument on.
         if !call.starts_with("(event) }") {

@@ -65,6 +65,15 @@ impl Address {
         matches!(self.host, Host::Ip(address) if address.ip().is_unspecified())
     }
 
+    /// Whether only this machine can reach it. Any other host name than `localhost` may lead
+    /// elsewhere at the next look-up.
+    pub fn is_loopback(&self) -> bool {
+        match &self.host {
+            Host::Ip(address) => address.ip().to_canonical().is_loopback(),
+            Host::Name(name, _) => name == "localhost",
+        }
+    }
+
     /// Looks the host up, which may block: at least one address, IPv4 first.
     pub(crate) fn resolve(&self) -> io::Result<Vec<SocketAddr>> {
         let (name, port) = match &self.host {

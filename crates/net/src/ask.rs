@@ -1,6 +1,7 @@
-//! One blocking request to the client port of a process, for interactive tools.
+//! A blocking connection to the client port of a process, for interactive tools. For example,
+//! `Channel::open(&address, None, patience)?.ask(b"PING\r\n", is_line)`.
 
-use crate::{Address, NetError, tls};
+use crate::{Address, NetError, Protection, tls};
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, StreamOwned};
 use std::io::{self, Read, Write};
@@ -17,12 +18,13 @@ pub struct Access {
 }
 
 impl Access {
-    /// Loads any one certificate and key from this folder, and the certificate of the authority.
+    /// Loads each certificate and key in this folder, with the certificate of the authority.
     ///
     /// # Errors
     /// If there is none.
-    pub fn open(folder: &Path) -> Result<Access, NetError> {
-        tls::anybody(folder).map(|config| Access { config, server: None })
+    pub fn all(folder: &Path, protection: Protection) -> Result<Vec<Access>, NetError> {
+        let configs = tls::client_configs(folder, protection)?;
+        Ok(configs.into_iter().map(|config| Access { config, server: None }).collect())
     }
 
     /// Requires the server's certificate to be for this name; with `None`, for its host.
@@ -32,68 +34,101 @@ impl Access {
     }
 }
 
-/// Sends `question` and reads until `is_whole` accepts the answer. With `access`, both sides
-/// present a certificate, and the server's has to be for its host.
-///
-/// # Errors
-/// If the host is unknown, the connection fails, or nothing arrives for `patience`.
-pub fn ask(
-    address: &Address,
-    access: Option<&Access>,
-    question: &[u8],
-    patience: Duration,
-    is_whole: impl Fn(&[u8]) -> bool,
-) -> io::Result<Vec<u8>> {
-    let mut stream = ask_for_stream(address, access, question, patience)?;
-    let (mut answer, mut part) = (vec![], [0; 4096]);
-    while !is_whole(&answer) {
-        match stream.read(&mut part)? {
-            0 => return Err(io::ErrorKind::UnexpectedEof.into()),
-            count => answer.extend_from_slice(&part[..count]),
-        }
-    }
-    Ok(answer)
+trait Duplex: Read + Write + Send {}
+
+impl<S: Read + Write + Send> Duplex for S {}
+
+/// An open connection.
+pub struct Channel {
+    stream: Resuming<Box<dyn Duplex>>,
+    names: Vec<String>,
 }
 
-/// Like [`ask`], for an answer that is read while it arrives. A read fails if nothing arrives
-/// for `patience`.
-///
-/// # Errors
-/// If the host is unknown, or the connection fails.
-pub fn ask_for_stream(
-    address: &Address,
-    access: Option<&Access>,
-    question: &[u8],
-    patience: Duration,
-) -> io::Result<Box<dyn Read + Send>> {
-    let mut socket = Err(io::ErrorKind::NotFound.into());
-    for address in address.resolve()? {
-        socket = socket.or_else(|_: io::Error| TcpStream::connect_timeout(&address, patience));
-    }
-    let mut socket = socket?;
-    if let Some(tag) = address.tag() {
-        socket.write_all(&tag)?;
-    }
-    socket.set_read_timeout(Some(patience))?;
-    socket.set_write_timeout(Some(patience))?;
-    match access {
-        None => send(socket, question),
-        Some(Access { config, server }) => {
-            let name = server.clone().unwrap_or_else(|| address.host());
-            let name = ServerName::try_from(name).map_err(io::Error::other)?;
-            let session = ClientConnection::new(config.clone(), name).map_err(io::Error::other)?;
-            send(StreamOwned::new(session, socket), question)
+impl Channel {
+    /// Connects. With `access`, both sides present a certificate. A read fails if nothing arrives
+    /// for `patience`.
+    ///
+    /// # Errors
+    /// If the host is unknown, or the connection fails.
+    pub fn open(
+        address: &Address,
+        access: Option<&Access>,
+        patience: Duration,
+    ) -> io::Result<Channel> {
+        let mut socket = Err(io::ErrorKind::NotFound.into());
+        for address in address.resolve()? {
+            socket = socket.or_else(|_: io::Error| TcpStream::connect_timeout(&address, patience));
         }
+        let mut socket = socket?;
+        socket.set_nodelay(true)?;
+        if let Some(tag) = address.tag() {
+            socket.write_all(&tag)?;
+        }
+        socket.set_read_timeout(Some(patience))?;
+        socket.set_write_timeout(Some(patience))?;
+
+        let Some(Access { config, server }) = access else {
+            return Ok(Channel::of(socket, vec![]));
+        };
+        let name = server.clone().unwrap_or_else(|| address.host());
+        let name = ServerName::try_from(name).map_err(io::Error::other)?;
+        let mut session = ClientConnection::new(config.clone(), name).map_err(io::Error::other)?;
+        while session.is_handshaking() {
+            session.complete_io(&mut socket)?;
+        }
+        let names = session.peer_certificates().and_then(<[_]>::first).map(tls::dns_names);
+        Ok(Channel::of(StreamOwned::new(session, socket), names.unwrap_or_default()))
+    }
+
+    fn of(stream: impl Duplex + 'static, names: Vec<String>) -> Channel {
+        Channel { stream: Resuming(Box::new(stream)), names }
+    }
+
+    /// The DNS names in the certificate of the server; none without TLS.
+    pub fn certified_names(&self) -> &[String] {
+        &self.names
+    }
+
+    /// Sends bytes. The answer can be [read](Read) while it arrives.
+    ///
+    /// # Errors
+    /// If the connection fails.
+    pub fn send(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.stream.0.write_all(bytes)?;
+        self.stream.0.flush()
+    }
+
+    /// Sends `question`, and reads until `is_whole` accepts the answer.
+    ///
+    /// # Errors
+    /// If the connection fails or ends.
+    pub fn ask(
+        &mut self,
+        question: &[u8],
+        is_whole: impl Fn(&[u8]) -> bool,
+    ) -> io::Result<Vec<u8>> {
+        self.send(question)?;
+        let (mut answer, mut part) = (vec![], [0; 4096]);
+        while !is_whole(&answer) {
+            match self.read(&mut part)? {
+                0 => return Err(io::ErrorKind::UnexpectedEof.into()),
+                count => answer.extend_from_slice(&part[..count]),
+            }
+        }
+        Ok(answer)
     }
 }
 
-fn send(
-    mut stream: impl Read + Write + Send + 'static,
-    question: &[u8],
-) -> io::Result<Box<dyn Read + Send>> {
-    stream.write_all(question)?;
-    stream.flush()?;
-    Ok(Box::new(Resuming(stream)))
+impl Read for Channel {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.stream.read(buffer)
+    }
+}
+
+impl std::fmt::Debug for Channel {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Channel").field("names", &self.names).finish_non_exhaustive()
+    }
 }
 
 /// Repeats interrupted reads. Linux interrupts a read with a time-out when the process is stopped
@@ -139,7 +174,7 @@ mod tests {
         let failure = |kind: io::ErrorKind| Err(kind.into());
         let results =
             vec![failure(io::ErrorKind::WouldBlock), Ok(1), failure(io::ErrorKind::Interrupted)];
-        let mut stream = send(Scripted(results), b"question").unwrap();
+        let mut stream = Channel::of(Scripted(results), vec![]);
 
         assert_eq!(stream.read(&mut [0]).unwrap(), 1);
         assert_eq!(stream.read(&mut [0]).unwrap_err().kind(), io::ErrorKind::WouldBlock);

@@ -1,10 +1,10 @@
 //! Certificates for a cluster that has no authority of its own. For example,
 //! `Issuance::default().valid_for_days(90).renew(&cluster)` replaces those of its processes.
 
-use crate::files::{parent_directory, sync_directory};
+use crate::files::{create_directory, parent_directory, sync_directory};
 use crate::keys::{SIGNERS, private_file};
 use crate::tls::{AUTHORITY, AUTHORITY_KEY, certificate_name, files_of, verify_issued};
-use crate::{Cluster, NetError};
+use crate::{Cluster, NetError, Protection};
 use heardof_core::Pid;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa,
@@ -25,15 +25,15 @@ const SAMPLE_NAME: &str = "sample.invalid";
 /// gets only these.
 ///
 /// The certificates last until the year 4096; [`Issuance`] sets a lifetime. The authority's key is
-/// stored as `ca.key`, for [renewals](Issuance::renew). Protect it, and do not copy it to any
-/// process. An existing file is an error and is not overwritten.
+/// [kept apart](authority_key), for [renewals](Issuance::renew). An existing file is an error and is
+/// not overwritten.
 pub fn make_certificates(cluster: &Cluster) -> Result<(), NetError> {
     Issuance::default().make(cluster)
 }
 
 /// Issues a certificate and a key for each holder. A holder is a list of names, and the first one
 /// names its files. For clusters that change: the authority is created if it is missing, and its
-/// key is stored beside its certificate. Protect that key, and do not copy it to any process.
+/// key is [kept apart](authority_key).
 ///
 /// The certificates last until the year 4096; [`Issuance`] sets a lifetime.
 ///
@@ -43,12 +43,31 @@ pub fn issue_certificates(folder: &Path, holders: &[Vec<String>]) -> Result<(), 
     Issuance::default().issue(folder, holders)
 }
 
+/// Where the key of the authority of this folder is: `certificates.authority/ca.key` for
+/// `certificates`, so that a copy of the folder lacks it. A `ca.key` in the folder has precedence.
+pub fn authority_key(folder: &Path) -> PathBuf {
+    let inside = folder.join(AUTHORITY_KEY);
+    if inside.exists() {
+        return inside;
+    }
+
+    // A path such as `.` has no name to extend.
+    let mut named = folder.components().as_path().to_path_buf();
+    if named.file_name().is_none() {
+        named = fs::canonicalize(".")
+            .and_then(|here| here.join(folder).canonicalize())
+            .unwrap_or(named);
+    }
+    named.with_added_extension("authority").join(AUTHORITY_KEY)
+}
+
 /// The settings of new certificates. By default they last until the year 4096, as an authority
 /// always does. It is displayed as that lifetime: `valid for 90 days`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Issuance {
     days: Option<u16>,
+    protection: Protection,
 }
 
 /// A certificate and its key, in PEM.
@@ -62,7 +81,13 @@ impl Issuance {
     /// Lets the certificates expire so many days from now.
     #[must_use]
     pub fn valid_for_days(self, days: u16) -> Issuance {
-        Issuance { days: Some(days) }
+        Issuance { days: Some(days), ..self }
+    }
+
+    /// If protection is waived, a new authority has its key in the folder of the certificates.
+    #[must_use]
+    pub fn with_protection(self, protection: Protection) -> Issuance {
+        Issuance { protection, ..self }
     }
 
     /// [`make_certificates`] with these settings.
@@ -87,10 +112,12 @@ impl Issuance {
         fs::create_dir_all(folder)
             .map_err(|error| NetError::File { path: folder.into(), error })?;
         if !folder.join(AUTHORITY).exists() {
-            make_authority(folder)?;
+            make_authority(folder, self.protection)?;
         }
 
-        for Issued { name, certificate, key } in self.sign_all(folder, holders)? {
+        let issued = self.sign_all(folder, holders)?;
+        hide_from_git(folder)?;
+        for Issued { name, certificate, key } in issued {
             let files = files_of(folder, &name);
             write(&files.0, &certificate, 0o644)?;
             write(&files.1, &key, 0o600)?;
@@ -112,13 +139,23 @@ impl Issuance {
             replacements.push(Replacement::prepare(&files.0, &certificate, 0o644)?);
             replacements.push(Replacement::prepare(&files.1, &key, 0o600)?);
         }
+        hide_from_git(folder)?;
         replacements.into_iter().try_for_each(Replacement::apply)
     }
 
     /// Writes nothing, so a failure leaves no invalid certificate.
     fn sign_all(self, folder: &Path, holders: &[Vec<String>]) -> Result<Vec<Issued>, NetError> {
-        let path = folder.join(AUTHORITY_KEY);
-        let key = fs::read_to_string(&path).map_err(|error| NetError::File { path, error })?;
+        let path = authority_key(folder);
+        self.protection.check_secret(&path)?;
+        let key = fs::read_to_string(&path).map_err(|error| match error.kind() {
+            ErrorKind::NotFound => NetError::Certificate {
+                path,
+                why: "the key of the authority is missing; copy it there. If it is lost, see \
+                      `heardof manual store-access#replace-the-authority`"
+                    .into(),
+            },
+            _ => NetError::File { path, error },
+        })?;
         let root = folder.join(AUTHORITY);
         let foreign = |why: &dyn Display| NetError::Certificate {
             path: root.clone(),
@@ -186,8 +223,22 @@ fn holders(cluster: &Cluster) -> Vec<Vec<String>> {
     Pid::all(cluster.n()).map(|process| vec![certificate_name(cluster, process)]).collect()
 }
 
-fn make_authority(folder: &Path) -> Result<(), NetError> {
-    let path = folder.join(AUTHORITY_KEY);
+fn make_authority(folder: &Path, protection: Protection) -> Result<(), NetError> {
+    let path = match protection {
+        Protection::Required => authority_key(folder),
+        Protection::Waived => folder.join(AUTHORITY_KEY),
+    };
+    let directory = parent_directory(&path);
+    let fail = |error| NetError::File { path: directory.into(), error };
+    create_directory(directory, sync_directory).map_err(fail)?;
+    hide_from_git(directory)?;
+    if path != folder.join(AUTHORITY_KEY) && path.exists() {
+        // The folder was deleted or moved, and certificates of its authority may still be in use.
+        let mut names = (1_u32..).map(|number| path.with_extension(format!("{number}.key")));
+        let free = names.find(|name| !name.exists()).expect("a directory has fewer files");
+        fs::rename(&path, free).map_err(fail)?;
+    }
+
     let made = KeyPair::generate()
         .and_then(|key| CertifiedIssuer::self_signed(authority()?, key))
         .map_err(|error| NetError::Certificate { path: path.clone(), why: error.to_string() })?;
@@ -195,7 +246,24 @@ fn make_authority(folder: &Path) -> Result<(), NetError> {
     write(&folder.join(AUTHORITY), &made.pem(), 0o644)
 }
 
+/// Makes Git ignore the private keys in a directory, before any is written there.
+fn hide_from_git(directory: &Path) -> Result<(), NetError> {
+    let path = directory.join(".gitignore");
+    let Ok(present) = fs::read(&path) else { return write(&path, "*.key\n*.sign\n", 0o600) };
+
+    let present = String::from_utf8_lossy(&present);
+    let patterns = ["*.key", "*.sign"].into_iter();
+    let mut missing = patterns.filter(|pattern| present.lines().all(|line| line != *pattern));
+    let append = |pattern| {
+        let mut file = OpenOptions::new().append(true).open(&path)?;
+        writeln!(file, "\n{pattern}")
+    };
+    missing.try_for_each(append).map_err(|error| NetError::File { path, error })
+}
+
 fn make_signing_keys(cluster: &Cluster) -> Result<(), NetError> {
+    hide_from_git(&cluster.certificates)?;
+
     let mut signers = String::new();
     for process in Pid::all(cluster.n()) {
         let key = KeyPair::generate_for(&PKCS_ED25519)
@@ -317,6 +385,8 @@ mod tests {
             fs::write(folder.join(AUTHORITY), params.self_signed(&keys[1]).unwrap().pem()).unwrap();
             fs::write(folder.join(AUTHORITY_KEY), keys[usize::from(has_its_key)].serialize_pem())
                 .unwrap();
+            fs::set_permissions(folder.join(AUTHORITY_KEY), fs::Permissions::from_mode(0o600))
+                .unwrap();
 
             let error = issue_certificates(&folder, &[vec!["one".into()]]).unwrap_err().to_string();
             assert!(error.ends_with("for each of: one"), "{error}");
@@ -366,7 +436,7 @@ mod tests {
         let files = crate::tls::certificate_files(&cluster, Pid::new(0));
         fs::write(cluster.certificates.join(AUTHORITY), root.pem()).unwrap();
         fs::write(files.0, own.certificate + &intermediate.pem()).unwrap();
-        fs::write(files.1, own.key).unwrap();
+        write(&files.1, &own.key, 0o600).unwrap();
         cluster
     }
 
@@ -426,10 +496,29 @@ mod tests {
     }
 
     #[test]
+    fn the_key_of_the_authority_is_kept_apart_and_never_overwritten() {
+        let directory = crate::disk::tests::folder("apart");
+        let (folder, apart) = (directory.join("keys/"), directory.join("keys.authority"));
+        let read = |path: PathBuf| fs::read_to_string(path).unwrap();
+        let issue = |name: &str| issue_certificates(&folder, &[vec![name.into()]]).unwrap();
+
+        ["one", "two"].into_iter().for_each(issue);
+        assert!(!folder.join(AUTHORITY_KEY).exists());
+        assert_eq!([&folder, &apart].map(|it| read(it.join(".gitignore"))), ["*.key\n*.sign\n"; 2]);
+
+        let first = read(apart.join(AUTHORITY_KEY));
+        fs::remove_dir_all(&folder).unwrap();
+        issue("one");
+        assert_ne!(read(apart.join(AUTHORITY_KEY)), first);
+        assert_eq!(read(apart.join("ca.1.key")), first);
+        fs::remove_dir_all(directory).unwrap();
+    }
+
+    #[test]
     fn only_the_owner_can_access_private_keys() {
         let folder = crate::disk::tests::folder("keys");
         issue_certificates(&folder, &[vec!["one".into()]]).expect("the folder is new");
-        for key in [folder.join(AUTHORITY_KEY), files_of(&folder, "one").1] {
+        for key in [authority_key(&folder), files_of(&folder, "one").1] {
             assert_eq!(
                 fs::metadata(&key).expect("it exists").permissions().mode() & 0o777,
                 0o600,

@@ -23,7 +23,7 @@
 mod barrier;
 mod roles;
 
-use crate::{Address, Endpoint, NetError};
+use crate::{Address, Endpoint, NetError, Protection};
 use barrier::BarrierRoles;
 use heardof_core::assumptions::network_predicates;
 use heardof_core::ir::typed::Typed;
@@ -109,6 +109,8 @@ pub struct Cluster {
     /// The names in the processes' certificates, which also name their files. Empty: `p0.demo` and
     /// so on.
     pub holders: Vec<String>,
+    /// Whether exposed addresses and keys are refused. No key of the file waives that.
+    pub protection: Protection,
     /// The safety predicates that the operator trusts the network to keep, and perhaps
     /// [`AUTHENTIC_LINKS`].
     pub assume: Vec<String>,
@@ -190,6 +192,7 @@ impl Cluster {
             transport,
             certificates: CERTIFICATES.into(),
             holders: vec![],
+            protection: Protection::default(),
             round_timeout: DEFAULT_ROUND_TIMEOUT,
             assume: vec![],
             recovery: None,
@@ -253,6 +256,7 @@ impl Cluster {
             transport,
             certificates: folder.join(parsed.certificates.unwrap_or_else(|| CERTIFICATES.into())),
             holders: vec![],
+            protection: Protection::default(),
             round_timeout,
             assume: parsed.assume,
             recovery: Some(recovery),

@@ -5,7 +5,7 @@ pub use heardof_node::disk::{is_full, parent_directory};
 
 use crate::lock::{FileLock, owner_only};
 use heardof_node::disk::{self, FileSystem, Lock, Mode};
-use std::fs::{DirBuilder, File};
+use std::fs::{DirBuilder, File, OpenOptions};
 use std::io::{self, IoSlice, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 
@@ -27,6 +27,18 @@ pub fn create_directory(path: &Path, sync: impl FnMut(&Path) -> io::Result<()>) 
 /// Makes the names in a directory durable.
 pub fn sync_directory(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
+}
+
+/// Opens a file that may exist, and lets only its owner read it from now on. A device, such as a
+/// terminal, keeps its mode.
+pub(crate) fn open_private(options: &OpenOptions, path: &Path) -> io::Result<File> {
+    let file = options.open(path)?;
+    #[cfg(unix)]
+    if file.metadata()?.is_file() {
+        // Some file systems have no permissions.
+        let _ = file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o600));
+    }
+    Ok(file)
 }
 
 /// The files of the operating system. Only their owner can read those that it creates.
@@ -62,14 +74,9 @@ impl FileSystem for OsFiles {
             Mode::Append => options.append(true),
             Mode::AppendNew => options.append(true).create_new(true),
         };
-        let file = options.open(path)?;
-        #[cfg(unix)]
-        if mode == Mode::Write {
-            // A file that is reused may come from a release that let everybody read it. Some file
-            // systems have no permissions.
-            let _ = file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o600));
-        }
-        Ok(Box::new(OsFile(file)))
+        let file =
+            if mode == Mode::Write { open_private(&options, path) } else { options.open(path) };
+        Ok(Box::new(OsFile(file?)))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {

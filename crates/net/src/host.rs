@@ -6,7 +6,8 @@ use crate::clients::Clients;
 use crate::clock::now;
 use crate::cluster::AUTHENTIC_LINKS;
 use crate::disk::{self, Disk, Edition, FULL, Opened, Truncation};
-use crate::files::is_full;
+use crate::files::{is_full, open_private};
+use crate::lock::owner_only;
 use crate::refused::Losses;
 use crate::refused::{Greeting, Origin, Receiver, Refusals, Refused, Remote};
 use crate::tcp::Opening;
@@ -25,12 +26,11 @@ use mio::Events;
 use rand_xoshiro::SplitMix64;
 use rand_xoshiro::rand_core::{RngCore, SeedableRng};
 use std::collections::BTreeMap;
-use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// The trace file: one write for what happened at once.
+/// The trace file: one write for what happened at once. It has the requests, so it is private.
 pub(crate) struct TraceFile {
     path: PathBuf,
     file: Box<dyn Write>,
@@ -64,10 +64,12 @@ impl TraceFile {
 
     fn begin(path: &Path, lines: String) -> Result<TraceFile, NetError> {
         let fail = |error| NetError::File { path: path.to_path_buf(), error };
+        let file = open_private(owner_only().write(true).create(true).truncate(true), path);
+        let file = file.map_err(fail)?;
         let has_messages = has_messages(lines.as_bytes());
         let mut trace = TraceFile {
             path: path.to_path_buf(),
-            file: Box::new(File::create(path).map_err(fail)?),
+            file: Box::new(file),
             lines: lines.into(),
             has_messages,
         };
@@ -88,7 +90,7 @@ impl TraceFile {
             })
         })?;
         let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
-        let file = OpenOptions::new().append(true).open(path).map_err(fail)?;
+        let file = open_private(owner_only().append(true), path).map_err(fail)?;
         file.set_len(whole as u64).map_err(fail)?;
         Ok(TraceFile {
             path: path.to_path_buf(),
@@ -314,6 +316,7 @@ impl Host {
         seed: u64,
         truncation: Truncation,
     ) -> Result<(Host, Option<BTreeMap<InstanceId, Entry>>), NetError> {
+        crate::protection::check_transport(cluster)?;
         cluster.admits(storage)?;
         let mut identity = identity.clone();
         let (disk, entries) = storage
@@ -606,7 +609,7 @@ mod tests {
     use heardof_node::{Config, Hosted, NoApp, Node};
 
     /// A file with room for so many bytes.
-    struct Small(File, usize);
+    struct Small(std::fs::File, usize);
 
     impl Write for Small {
         fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
@@ -634,7 +637,7 @@ mod tests {
         let mut hosted = Hosted { node, app: NoApp };
 
         let path = directory.join("trace");
-        let file = File::create(&path).unwrap();
+        let file = std::fs::File::create(&path).unwrap();
         let small = Box::new(Small(file.try_clone().unwrap(), 3));
         let lines = b"a round\n".into();
         host.trace =

@@ -115,6 +115,7 @@ pub fn public_keys(cluster: &Cluster) -> Result<Vec<[u8; 32]>, NetError> {
 /// If a file is missing or has no such keys, or the files do not belong together.
 pub fn signing_keys(cluster: &Cluster, me: Pid) -> Result<Arc<dyn Keys>, NetError> {
     let (public, private) = (public_keys(cluster)?, private_file(cluster, me));
+    cluster.protection.check_secret(&private)?;
     let der = PrivatePkcs8KeyDer::from_pem_slice(&read(&private)?)
         .map_err(|error| unreadable(&private, error, "a private key"))?;
     let own = Ed25519KeyPair::from_pkcs8_maybe_unchecked(der.secret_pkcs8_der());

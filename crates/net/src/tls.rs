@@ -15,9 +15,9 @@
 mod secured;
 mod watch;
 
-pub(crate) use secured::Secured;
+pub(crate) use secured::{Secured, dns_names};
 
-use crate::{Cluster, NetError};
+use crate::{Cluster, NetError, Protection};
 use heardof_core::Pid;
 use mio::net::TcpStream;
 use rustls::client::danger::ServerCertVerifier;
@@ -105,6 +105,7 @@ struct Source {
     key: PathBuf,
     me: Pid,
     names: Names,
+    protection: Protection,
 }
 
 /// The names in the certificates, by process.
@@ -199,6 +200,7 @@ impl Source {
     fn load(&self) -> Result<(Loaded, Credentials), NetError> {
         // In this order, a change while the files are read causes another reload.
         let contents = self.contents();
+        self.protection.check_secret(&self.key)?;
         let credentials = Credentials::read(&self.authority, &self.certificate, &self.key)?;
         let client = credentials.client().map_err(|error| self.error(&error))?.into();
         let server =
@@ -252,12 +254,16 @@ impl Tls {
             key,
             me,
             names: names.clone(),
+            protection: cluster.protection,
         };
         match &mut *certificates.lock() {
             Some(loaded) if loaded.source.certificate == source.certificate => {
                 loaded.source = source
             }
-            other => *other = Some(source.load()?.0),
+            other => {
+                cluster.protection.check_directory(&cluster.certificates)?;
+                *other = Some(source.load()?.0);
+            }
         }
         Ok(Tls { certificates: certificates.clone(), names })
     }
@@ -430,26 +436,41 @@ pub(crate) fn verify_issued(
     credentials.verify(&name.try_into()?)
 }
 
-/// A client configuration from any certificate in this folder and its authority, for interactive
-/// tools.
-pub(crate) fn anybody(folder: &Path) -> Result<Arc<ClientConfig>, NetError> {
+/// A client configuration for each key in this folder that can be used, in alphabetical order. For
+/// interactive tools.
+///
+/// # Errors
+/// That of the first key, if there is no other to use.
+pub(crate) fn client_configs(
+    folder: &Path,
+    protection: Protection,
+) -> Result<Vec<Arc<ClientConfig>>, NetError> {
     let fail = |error| NetError::File { path: folder.into(), error };
-    let files = fs::read_dir(folder)
+    let mut keys = fs::read_dir(folder)
         .and_then(|files| files.map(|file| Ok(file?.path())).collect::<io::Result<Vec<_>>>())
         .map_err(fail)?;
-    let certificate = |key: &PathBuf| {
+    keys.retain(|key| {
         key.extension().is_some_and(|kind| kind == "key") && *key != folder.join(AUTHORITY_KEY)
+    });
+    keys.sort();
+
+    let load = |key: &PathBuf| {
+        protection.check_secret(key)?;
+        let certificate = key.with_extension("pem");
+        let client = Credentials::read(&folder.join(AUTHORITY), &certificate, key)?.client();
+        client
+            .map(Arc::new)
+            .map_err(|error| NetError::Certificate { path: certificate, why: error.to_string() })
     };
-    let key = files.into_iter().filter(certificate).min();
-    let key = key.ok_or_else(|| NetError::Certificate {
-        path: folder.into(),
-        why: "expected the certificate and the key of a replica, found none".into(),
-    })?;
-    let certificate = key.with_extension("pem");
-    let client = Credentials::read(&folder.join(AUTHORITY), &certificate, &key)?.client();
-    client
-        .map(Arc::new)
-        .map_err(|error| NetError::Certificate { path: certificate, why: error.to_string() })
+    let configs = Vec::from_iter(keys.iter().flat_map(load));
+    match keys.first() {
+        Some(first) if configs.is_empty() => load(first).map(|config| vec![config]),
+        Some(_) => Ok(configs),
+        None => Err(NetError::Certificate {
+            path: folder.into(),
+            why: "expected the certificate and the key of a replica, found none".into(),
+        }),
+    }
 }
 
 fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, NetError> {

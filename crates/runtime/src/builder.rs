@@ -152,6 +152,14 @@ impl<P: Described> Builder<P> {
         Builder { allows_unproved: is_allowed, ..self }
     }
 
+    /// Starts this process although others could read or change its data: beyond loopback without
+    /// TLS, with a key that all users can read, or beside the authority's key. `HEARDOF_INSECURE=1`
+    /// in the environment does the same.
+    pub fn insecure(mut self) -> Self {
+        self.cluster.protection = heardof_net::Protection::Waived;
+        self
+    }
+
     /// Refuses requests while this many bytes of them have no answer. The default is
     /// [`heardof_log::MAX_QUEUED`].
     pub fn queue_limit(self, bytes: usize) -> Self {

@@ -92,5 +92,11 @@ fn certify(folder: &str, replicas: &Config, issuance: Issuance) -> Result<(), Er
         eprintln!("note: {stem}.pem and its .key are for the member {}", location.name());
     }
     eprintln!("note: the certificates are {issuance} (--days)");
+    eprintln!(
+        "note: give each member its two files and ca.pem, in the folder that it gets as \
+         --certificates; clients need only ca.pem"
+    );
+    let key = heardof_net::authority_key(Path::new(folder));
+    eprintln!("note: keep {} offline: only --certify needs it", key.display());
     Ok(())
 }

@@ -43,6 +43,10 @@ const LONGEST: usize = 2 * MAX_COMMAND;
 impl Protocol for Resp {
     type Connection = Speaker;
 
+    fn authenticates_clients(&self) -> bool {
+        !self.0.is_empty()
+    }
+
     fn hear(
         &mut self,
         speaker: &mut Speaker,

@@ -142,7 +142,9 @@ pub fn signing_cluster(directory: &Path, name: &str) -> Cluster {
     let mut signers = String::new();
     for (id, (seed, public)) in TEST_KEYS.iter().enumerate() {
         let private = pem("PRIVATE", format!("MC4CAQAwBQYDK2VwBCIEI{}", seed.repeat(43)));
-        fs::write(directory.join(format!("p{id}.sign")), private).unwrap();
+        let file = directory.join(format!("p{id}.sign"));
+        fs::write(&file, private).unwrap();
+        fs::set_permissions(file, std::os::unix::fs::PermissionsExt::from_mode(0o600)).unwrap();
         signers += &pem("PUBLIC", format!("MCowBQYDK2VwAyEA{public}"));
     }
     fs::write(directory.join("signers.pem"), signers).unwrap();

@@ -1,6 +1,6 @@
 //! The files of a database: their size, their permissions, and where they are.
 
-use super::{Database, apply, bytes, commit, contents, open, run};
+use super::{Database, apply, bytes, commit, contents, install, open, run};
 use heardof_log::DiskState;
 use std::fs;
 use std::path::Path;
@@ -59,7 +59,50 @@ fn a_vacuum_erases_deleted_rows_and_changes_nothing_else() {
 
     let snapshot = bytes(database.snapshot().unwrap()).unwrap();
     assert!(snapshot.len() < 100_000 && !has_secret(&snapshot));
-    assert!(has_secret(&bytes(earlier_snapshot).unwrap()));
+    assert!(bytes(earlier_snapshot).unwrap().len() > 100_000);
+}
+
+/// Rows of all lengths move between pages, overflow, and leave free blocks in tables and indexes.
+#[test]
+fn a_snapshot_lacks_deleted_rows_and_has_all_others() {
+    let (_directory, mut database) = fragmented();
+    let schema = "CREATE TABLE r (k, a) | CREATE INDEX by_a ON r (a) \
+        | CREATE TABLE n (k, a, PRIMARY KEY (a, k)) WITHOUT ROWID | CREATE TABLE dropped (a) \
+        | INSERT INTO dropped VALUES ('private')";
+    apply(&mut database, schema).unwrap();
+    for table in ["r", "n"] {
+        let rows = format!(
+            "WITH s(k) AS (VALUES (1) UNION SELECT k + 1 FROM s LIMIT 300) INSERT INTO {table} \
+             SELECT k, (k * 37 % 101) || replace(hex(zeroblob(k * k * k % iif(k % 7, 40, 1500))), \
+             '00', iif(k % 3, 'private', 'visible')) FROM s"
+        );
+        apply(&mut database, &rows).unwrap();
+    }
+    commit(&mut database).unwrap();
+    let erase = "DELETE FROM r WHERE k % 3 = 1 | UPDATE r SET a = upper(a) WHERE k % 3 = 2 \
+        | DELETE FROM n WHERE k % 3 > 0 | DROP TABLE dropped \
+        | INSERT INTO r (rowid, a) VALUES (-1, zeroblob(5000))";
+    apply(&mut database, erase).unwrap();
+    commit(&mut database).unwrap();
+
+    let snapshot = bytes(database.snapshot().unwrap()).unwrap();
+    assert!(!has_secret(&snapshot));
+    let (_other, mut copy) = open();
+    install(&mut copy, &snapshot).unwrap();
+    assert_eq!(contents(&copy).unwrap(), contents(&database).unwrap());
+}
+
+#[test]
+fn a_failed_vacuum_is_an_event() {
+    let (directory, mut database) = fragmented();
+    let (sender, events) = std::sync::mpsc::channel();
+    database.set_reporter(Box::new(move |event| sender.send(event.event).unwrap()));
+
+    // The open connection goes on, but no second one can read the database.
+    fs::rename(directory.path().join("state.0"), directory.path().join("moved")).unwrap();
+    apply(&mut database, "PRAGMA heardof_vacuum").unwrap();
+    commit(&mut database).unwrap();
+    assert_eq!(Vec::from_iter(events.try_iter()), ["vacuum_failed"]);
 }
 
 #[test]

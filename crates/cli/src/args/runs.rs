@@ -48,6 +48,10 @@ pub(crate) struct Run {
     #[arg(long, value_name = "FOLDER")]
     #[arg(brief = "Stores the state here, to survive a restart")]
     pub storage: Option<PathBuf>,
+    /// Runs beyond loopback without TLS, with a key that all users can read, or beside the
+    /// authority's key. HEARDOF_INSECURE=1 does the same
+    #[arg(long)]
+    pub insecure: bool,
     /// How long to wait for the first message of another process before giving up
     #[arg(long, value_parser = parse::duration, default_value = "10s", value_name = "TIME")]
     pub wait: Duration,
@@ -252,7 +256,8 @@ pub(crate) struct FaultyMember {
 #[command(epilogue = "Example: heardof certificates --cluster cluster.toml\n\nCreates a \
                       certificate authority, and a certificate, a key and a signing key for \
                       every process, in the folder that the cluster file names. The \
-                      authority's key, ca.key, is only for --renew: store it offline.\n\n\
+                      authority's key, FOLDER.authority/ca.key, is only for --renew: store it \
+                      offline.\n\n\
                       Exit codes: 0 created; 2 usage or \
                       environment: wrong file, a cluster name that TLS does not allow, or \
                       certificates already exist")]

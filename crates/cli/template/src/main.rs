@@ -20,6 +20,7 @@ const USAGE: &str = "expected one of these commands:
                      for clients on ADDRESS
   starter serve ID ADDRESS --join ID  the same for a new process, which the second one lets in
   starter serve .. --allow-unproved   the same with an algorithm that is not proved, as an experiment
+  starter serve .. --insecure         the same beyond loopback, without TLS or credentials of clients
   starter inspect ID                  describes the data of a stopped process
   starter recover ID [DIRECTORY..]    makes a stopped process the only member of a new cluster, \
                      with the writes in these directories; by default in all of data/
@@ -86,8 +87,10 @@ fn configure(id: &str) -> Result<Config> {
 
 fn serve(id: &str, address: &str, options: &[&str]) -> Result<()> {
     let config = configure(id)?;
-    let (experiment, options): (Vec<&str>, Vec<&str>) =
-        options.iter().partition(|option| **option == "--allow-unproved");
+    let (flags, options): (Vec<&str>, Vec<&str>) =
+        options.iter().partition(|option| ["--allow-unproved", "--insecure"].contains(option));
+    let is_insecure = flags.contains(&"--insecure")
+        || std::env::var_os("HEARDOF_INSECURE").is_some_and(|value| value == "1");
     let start = match options[..] {
         [] => Start::Member,
         ["--join", contact] => Start::Join(config.client_addresses[configure(contact)?.me].clone()),
@@ -96,10 +99,18 @@ fn serve(id: &str, address: &str, options: &[&str]) -> Result<()> {
 
     let listener = TcpListener::bind(address)
         .map_err(|error| format!("cannot listen on {address}: {error}"))?;
-    let log = Builder::new(config)
+    // `answer` serves anybody. Remove this check when it demands credentials.
+    if !is_insecure && !listener.local_addr()?.ip().is_loopback() {
+        let why = "is not a loopback address, and any client could read and change the data; make \
+                   `answer` check credentials, or accept the risk with --insecure";
+        return Err(format!("{address} {why}").into());
+    }
+
+    let builder = if is_insecure { Builder::new(config).insecure() } else { Builder::new(config) };
+    let log = builder
         .ordered_by::<Algorithm>()
         .proof(PROOF)
-        .allow_unproved(!experiment.is_empty())
+        .allow_unproved(flags.contains(&"--allow-unproved"))
         .start(start)
         .on_event(|event| eprintln!("{event}"))
         .open(Store::default())

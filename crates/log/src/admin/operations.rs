@@ -1,6 +1,6 @@
 //! [Operations](crate::operation) over a connection: `admin.backup("orders.backup")?`.
 
-use super::{Admin, PATIENCE, PAUSE, is_reconnecting, request};
+use super::{Admin, PATIENCE, PAUSE, accepted, explain, is_reconnecting};
 use crate::backup::{Backup, Writer};
 use crate::message::{Envelope, MAX_MESSAGE_BYTES, MIN_MESSAGE_BYTES, Message, Side};
 use crate::operation::{Action, Answer, OperationError, Outcome, WAIT, parse_answer};
@@ -77,17 +77,20 @@ impl Admin {
         file: Option<&Path>,
         on_progress: &mut dyn FnMut(u64),
     ) -> Answer {
-        let question =
-            request(&self.access, &action.request().expect("a connection can ask for it"));
+        let question = action.request().expect("a connection can ask for it");
         let mut attempt = || {
-            let writer = file.map(|file| Writer::create(&Environment::os(), file)).transpose()?;
-            let stream = heardof_net::ask_for_stream(
-                &self.address,
-                self.access.certificate.as_ref(),
-                &question,
-                SILENCE_TIMEOUT,
-            );
-            read_answers(stream.map_err(connection_error)?, writer, on_progress)
+            let answer = self.access.with_channel(&self.address, SILENCE_TIMEOUT, |mut channel| {
+                let writer = file.map(|file| Writer::create(&Environment::os(), file)).transpose();
+                let answer = writer.map_err(OperationError::from).and_then(|writer| {
+                    channel.send(&Message::Text(&question).to_bytes()).map_err(connection_error)?;
+                    read_answers(channel, writer, on_progress)
+                });
+                match answer {
+                    Err(OperationError::Connection(error)) => Err(error),
+                    answer => Ok(answer),
+                }
+            });
+            answer.map_err(OperationError::Connection)?
         };
         let mut deadline = None;
         loop {
@@ -105,13 +108,7 @@ impl Admin {
 }
 
 fn connection_error(error: io::Error) -> OperationError {
-    OperationError::Connection(match error.kind() {
-        ErrorKind::WouldBlock => {
-            io::Error::new(ErrorKind::TimedOut, format!("no answer within {SILENCE_TIMEOUT:?}"))
-        }
-        ErrorKind::UnexpectedEof => super::closed(),
-        _ => error,
-    })
+    OperationError::Connection(explain(error, SILENCE_TIMEOUT))
 }
 
 /// Reads what a replica sends until the operation has ended. The parts of a backup go to `writer`.
@@ -141,7 +138,9 @@ pub(crate) fn read_answers(
         let envelope = Envelope::new(&message).ok_or_else(damaged)?;
         match (envelope.decode(Side::Callee), writer.as_mut()) {
             (Some(Message::Text(WAIT)), _) => {}
-            _ if let Some(text) = envelope.text() => return parse_answer(text),
+            _ if let Some(text) = envelope.text() => {
+                return parse_answer(accepted(text).map_err(OperationError::Connection)?);
+            }
             (Some(Message::Part { place, bytes: part, .. }), Some(writer)) if place == received => {
                 (received, digest) = (received + part.len() as u64, extend_checksum(digest, part));
                 writer.put(part)?;

@@ -126,6 +126,8 @@ pub(crate) trait Executor: Sized + Send + 'static {
     fn has_commit(&self) -> bool {
         false
     }
+    /// Where the state sends its own events.
+    fn set_events(&mut self, _events: crate::events::EventSink) {}
     /// Whether the storage was created from another initial state than the program has.
     fn ignores_initial_state(&self) -> bool {
         false

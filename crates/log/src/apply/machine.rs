@@ -106,8 +106,9 @@ impl<S: Replicated> Machine<S> {
         settings: &Settings,
     ) -> Machine<S> {
         let activity = Arc::<Activity>::default();
-        let executor = S::Executor::new(state, env, &activity);
+        let mut executor = S::Executor::new(state, env, &activity);
         let events = settings.events.clone();
+        executor.set_events(events.clone());
         let warnings = Warnings::new(events.clone());
 
         let restart = if S::Executor::IS_ON_DISK { Restart::Retries } else { Restart::LeavesOut };

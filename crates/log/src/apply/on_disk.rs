@@ -265,6 +265,10 @@ impl<D: DiskState> Executor for Stored<D> {
         self.has_records
     }
 
+    fn set_events(&mut self, events: crate::events::EventSink) {
+        self.state.0.set_reporter(Box::new(move |event| events.emit(event)));
+    }
+
     fn ignores_initial_state(&self) -> bool {
         self.state.has_other_schema()
     }

@@ -149,6 +149,20 @@ pub(crate) fn holder(identity: SocketAddr) -> String {
     )
 }
 
+/// The identity whose [`holder`] has this name.
+pub(crate) fn identity_of_holder(name: &str) -> Option<SocketAddr> {
+    let address = name.strip_prefix("replica-")?.strip_suffix(".heardof-store")?;
+    let (host, port) = address.rsplit_once('-')?;
+
+    let dotted = host.replace('-', ".");
+    let forms = [
+        format!("{dotted}:{port}"),
+        format!("[{}]:{port}", dotted.replacen("..ffff.", "::ffff:", 1)),
+        format!("[{}]:{port}", host.replace('-', ":")),
+    ];
+    forms.iter().find_map(|form| form.parse().ok())
+}
+
 /// The locations that do not follow from the members.
 #[derive(Default)]
 pub(crate) struct Directory {
@@ -275,6 +289,15 @@ impl Directory {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_certificate_leads_back_to_its_identity() {
+        for name in
+            ["a", "DB-One.example", "10.0.0.7:1", "[::1]:2", "[fd00::]:3", "[::ffff:1.2.3.4]:5"]
+        {
+            assert_eq!(identity_of_holder(&holder(identity(name))), Some(identity(name)), "{name}");
+        }
+    }
 
     #[test]
     fn a_learned_address_counts_until_the_configuration_changes() {

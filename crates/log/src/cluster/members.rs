@@ -10,6 +10,10 @@ use std::time::Duration;
 /// How long a change of the members may take.
 pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 
+/// The answer to the certificate of a removed member. Tools recognise this text.
+pub(crate) const REMOVED_NAME: &str = "the certificate is that of a removed member, and is refused; \
+                                       a successor needs a new name and its own certificate";
+
 /// A replica, as others reach it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Member {

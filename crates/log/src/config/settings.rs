@@ -12,6 +12,7 @@ use crate::program_id::ProgramId;
 use crate::remedies::Remedies;
 use crate::replica::RETAINED;
 use crate::{Address, Config, Location, Release};
+use heardof_net::Protection;
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -43,6 +44,7 @@ pub(crate) struct Settings {
     pub(crate) program: Option<ProgramId>,
     pub(crate) remedies: Remedies,
     pub(crate) listen: Listen,
+    pub(crate) protection: Protection,
     /// The DNS names of further certificates that may act as an operator.
     pub(crate) operators: Vec<String>,
     pub(crate) orderings: Orderings,
@@ -105,6 +107,7 @@ impl From<Config> for Settings {
             program: None,
             remedies: Remedies::default(),
             listen: Listen::default(),
+            protection: Protection::default(),
             operators: vec![],
             orderings: Orderings::default(),
             hold: None,

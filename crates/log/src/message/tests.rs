@@ -31,6 +31,8 @@ fn either_side_may_send_a_request() {
     let forward = |reason| Forward { reason, incarnation: 5, records: b"r" };
     let ask_log = |asker| AskLog { slot: 5, asker };
     let table: [(Message<'_>, Golden<'_>); _] = [
+        (Challenge([5, 6]), (30, &[5, 6], &[])),
+        (Proof { nonce: [5, 6], tag: [7; 32] }, (31, &[5, 6], &[7; 32])),
         (Secret(b"sesame"), (8, &[0], b"sesame")),
         (Heartbeat(Box::default()), (7, &[0], b"heartbeat 1\n")),
         (forward(ForwardReason::Propose), (1, &[5], b"r")),

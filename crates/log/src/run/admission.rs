@@ -15,6 +15,7 @@ use crate::admin::Admin;
 use crate::cluster::directory::Directory;
 use crate::cluster::standing::Ticket;
 use crate::cluster::{MIN_PROTOCOL, Mismatch};
+use crate::config::exposure;
 use crate::config::settings::Settings;
 use crate::disk::{Disk, Purpose, has_unfinalized_log};
 use crate::error::ReplicaError;
@@ -57,12 +58,18 @@ impl Admission {
     /// Asks a running replica if the start needs one, which blocks.
     pub(crate) fn ask(
         env: &Environment,
-        config: &Config,
+        config: &Settings,
         start: &Start,
     ) -> Result<Admission, ReplicaError> {
         let mut admission = Admission::new(env, config, start, None)?;
-        if let Start::Join(address) | Start::Learner(address) = start {
-            let admin = Admin::of(config, address.clone())?;
+        let contact = match start {
+            Start::Member => None,
+            Start::Join(address) | Start::Learner(address) => Some(address),
+        };
+        exposure::check_tls(config, contact).map_err(ReplicaError::Config)?;
+
+        if let Some(address) = contact {
+            let admin = Admin::with_protection(config, config.protection, address.clone())?;
             admission.contact = Some(
                 admin
                     .heartbeat()

@@ -113,7 +113,7 @@ pub(crate) fn recover(
     machine: BoxedMachine<'_>,
 ) -> Result<u64, NetError> {
     let env = Environment::os();
-    let admission = Admission::ask(&env, config, &Start::Member)
+    let admission = Admission::new(&env, config, &Start::Member, None)
         .map_err(|error| error.into_public("configuration"))?;
 
     let own = config.storage.as_ref().and_then(|own| own.canonicalize().ok());

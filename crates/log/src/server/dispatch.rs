@@ -1,25 +1,24 @@
 //! Admits the [messages](crate::message) of replicas and operators, and passes each to its handler.
 //! For example, commands from a replica of another cluster are dropped before they are decoded.
 
+use super::authentication::Trust;
 use super::catch_up::Offer;
 use super::clients::connections::Connection;
 use super::{Protocol, Server};
 use crate::batch::Batch;
+use crate::events::Event;
 use crate::machine::InnerMachine;
 use crate::message::{self, Asker, Envelope, MAX_MESSAGE_BYTES, Message, Side};
+use crate::progress::Heartbeat;
 use heardof_core::Pid;
 use heardof_core::value::decode_all;
 use heardof_net::ClientId;
 
-/// Whether two secrets are the same. How long it takes does not tell where they differ.
-pub fn is_equal(one: &[u8], other: &[u8]) -> bool {
-    one.len() == other.len()
-        && one.iter().zip(other).fold(0, |differ, (a, b)| differ | (a ^ b)) == 0
-}
-
 /// What happens to a message before it is decoded.
 enum Admission {
     Handle,
+    /// Its sender has the certificate of a removed member.
+    Dismiss,
     Ignore,
     Close,
 }
@@ -45,14 +44,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let mut rest = bytes;
         while let Some((first, more)) = message::split(rest) {
             let envelope = Envelope::new(first)?;
-            if let Some(Connection::Caller { is_trusted: is_trusted @ false, .. }) =
-                self.connections.all.get_mut(&from)
-            {
-                // Nothing may precede the secret.
-                envelope
-                    .secret()
-                    .filter(|secret| is_equal(secret, self.peers.secret.as_bytes()))?;
-                *is_trusted = true;
+            if envelope.is_authentication() || !self.is_authenticated(from, sender) {
+                self.authenticate(from, callee, &envelope.decode(sender)?)?;
+                rest = more;
+                continue;
             }
             if self.replica.has_failed() {
                 break;
@@ -60,6 +55,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
             match self.admission(from, sender, &envelope) {
                 Admission::Handle => self.dispatch(from, callee, envelope.decode(sender)?)?,
+                Admission::Dismiss => self.dismiss(from, &envelope.decode(sender)?),
                 Admission::Ignore => {}
                 Admission::Close => return None,
             }
@@ -74,11 +70,69 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     }
 
     #[inline]
+    fn is_authenticated(&self, connection: ClientId, sender: Side) -> bool {
+        match sender {
+            Side::Callee => !self.authentication.awaits_proof(connection),
+            Side::Caller => matches!(
+                self.connections.all.get(&connection),
+                Some(Connection::Caller { trust, .. }) if trust.is_established()
+            ),
+        }
+    }
+
+    /// Nothing may precede the proof of the secret. `None`: the connection is to be closed.
+    #[cold]
+    fn authenticate(
+        &mut self,
+        from: ClientId,
+        callee: Option<usize>,
+        message: &Message<'_>,
+    ) -> Option<()> {
+        if let Some(Connection::Caller { trust, .. }) = self.connections.all.get_mut(&from) {
+            let answer = self.authentication.hear_caller(trust, message).ok()?;
+            answer.inspect(|answer| self.connections.send(from, answer));
+            return Some(());
+        }
+
+        let is_proved = self.authentication.hear_callee(from, message);
+        if let Some(who) =
+            callee.filter(|who| !is_proved && self.authentication.note_mismatch(*who))
+        {
+            let why =
+                "it has another password (secret) or none, or another cluster has its address";
+            let event = Event::warn("secret_refused").with("replica", self.name(who));
+            self.events.emit(&event.with("why", why));
+        }
+        is_proved.then_some(())
+    }
+
+    /// Notes what a heartbeat shows of its sender, which has the secret.
+    fn note_authenticated(&mut self, from: ClientId, callee: Option<usize>, beat: &Heartbeat) {
+        let Some((sender, progress)) = beat.sender() else { return };
+        let member = callee.or_else(|| self.members.place(sender.identity));
+        // A second process with the name of a member may be at other addresses.
+        if let Some(who) = member.filter(|_| !self.rivals.contains(from)) {
+            self.authentication.note_proof(who, beat.run);
+        }
+
+        if let Some(Connection::Caller { trust: Trust::Disclosed, .. }) =
+            self.connections.all.get(&from)
+            && let Some(location) = &progress.location
+            && self.authentication.note_earlier(from, &location.clients, self.now)
+        {
+            self.heartbeats.hurry();
+        }
+    }
+
+    #[inline]
     fn admission(&self, from: ClientId, sender: Side, envelope: &Envelope<'_>) -> Admission {
         let credentials = self.credentials_at(from);
         let is_compared = || self.peers.at(from).is_some_and(|who| self.trusts_log_of(who));
 
         match credentials {
+            _ if sender == Side::Caller && self.operators.removed(from).is_some() => {
+                Admission::Dismiss
+            }
             // It brings its own credentials.
             _ if envelope.is_heartbeat() => Admission::Handle,
             None if envelope.may_be_anonymous() => Admission::Handle,
@@ -101,9 +155,15 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         message: Message<'_>,
     ) -> Option<()> {
         match (message, callee) {
-            (Message::Secret(_), _) => {}
-            (Message::Heartbeat(beat), Some(who)) => self.heard_heartbeat(who, *beat),
-            (Message::Heartbeat(beat), None) => self.answer_heartbeat(from, &beat)?,
+            (Message::Challenge(_) | Message::Proof { .. } | Message::Secret(_), _) => return None,
+            (Message::Heartbeat(beat), Some(who)) => {
+                self.note_authenticated(from, callee, &beat);
+                self.heard_heartbeat(who, *beat)
+            }
+            (Message::Heartbeat(beat), None) => {
+                self.answer_heartbeat(from, &beat)?;
+                self.note_authenticated(from, None, &beat);
+            }
 
             (
                 Message::Forward { .. }
@@ -181,7 +241,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
             // Members, versions and operations.
             (Message::AskMembers, _) => self.answer_members(from),
-            (Message::Members(members), Some(who)) => self.heard_members(who, &members),
+            (Message::Members(members), Some(who)) => {
+                self.heard_members(who, &members);
+                self.hear_dismissal(who, members);
+            }
             (Message::ChangeMembers(request), _) => {
                 let reply = self.change_members(request).to_string();
                 self.connections.send(from, &Message::Text(&reply));

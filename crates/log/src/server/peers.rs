@@ -3,6 +3,7 @@
 //! Each replica connects to the client addresses of the others and sends its requests there. It
 //! trusts answers only on connections that it has opened.
 
+use super::authentication::Trust;
 use super::clients::connections::{Connection, Flow};
 use super::clients::freshness::Freshness;
 use super::log_request::LogRequest;
@@ -14,7 +15,7 @@ use crate::cluster::members::Members;
 use crate::config::settings::{Listen, Settings};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
-use crate::message::{HELLO, MAX_MESSAGE_BYTES, Message, hello};
+use crate::message::{HELLO, MAX_MESSAGE_BYTES, Message};
 use crate::platform::network::Network;
 use heardof_core::Pid;
 use heardof_core::value::encoded;
@@ -29,8 +30,6 @@ const SILENT: u64 = 1_000_000_000;
 pub(super) struct Peers {
     pub(super) list: Vec<Peer>,
     pub(super) directory: Directory,
-    /// What another replica has to know; empty: nothing.
-    pub(super) secret: String,
     /// Replicas show a certificate.
     pub(super) are_certified: bool,
     /// When they are asked again how far they are, or which replicas there are.
@@ -84,7 +83,6 @@ impl Peers {
         Peers {
             list,
             directory,
-            secret: config.secret.clone(),
             are_certified: config.certificates.is_some(),
             ask_at: 0,
             me: me.index(),
@@ -228,7 +226,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             let link = clients.call(Pid::new(to), &peer.endpoints.clients).ok()?;
             self.replace_link(to, Some(link));
             self.peers.list[to].redial.note_call(self.now);
-            clients.send(link, &hello(&self.peers.secret));
             self.connections.all.insert(link, Connection::Called);
             self.send_heartbeat(to, link, clients);
         }
@@ -243,6 +240,7 @@ impl<C: Default> Connection<C> {
         &self,
         bytes: &[u8],
         peers: &Peers,
+        trust: Trust,
         flow: impl FnOnce() -> Flow,
     ) -> Option<Connection<C>> {
         if bytes.first() != Some(&HELLO) {
@@ -250,7 +248,7 @@ impl<C: Default> Connection<C> {
         }
         let is_welcome = !peers.are_certified || matches!(self, Connection::Certified);
         is_welcome.then(|| Connection::Caller {
-            is_trusted: peers.secret.is_empty(),
+            trust,
             credentials: None,
             freshness: Freshness::default(),
         })

@@ -39,6 +39,12 @@ pub trait Protocol {
         _replica: &mut dyn ReplicaHandle,
     ) {
     }
+    /// Whether a client gets no data and changes nothing before it has shown credentials. Otherwise
+    /// a replica with a client address beyond loopback starts only if it is
+    /// [insecure](crate::Builder::insecure).
+    fn authenticates_clients(&self) -> bool {
+        false
+    }
     /// Whether a connection that begins with these bytes is a health check, which is answered at
     /// once and closed. It is served even when the replica has as many clients as it can.
     fn is_health_check(&self, _bytes: &[u8]) -> bool {

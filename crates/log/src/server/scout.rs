@@ -12,7 +12,7 @@ use crate::cluster::directory::Directory;
 use crate::cluster::members::Members;
 use crate::config::settings::Settings;
 use crate::machine::InnerMachine;
-use crate::message::{Message, hello};
+use crate::message::Message;
 use crate::platform::network::Network;
 use crate::progress::Heartbeat;
 use heardof_net::{Address, ClientId, Endpoint};
@@ -118,7 +118,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 && let Some(link) = target.call(clients, self.now)
             {
                 self.connections.all.insert(link, Connection::Called);
-                clients.send(link, &hello(&self.peers.secret));
                 clients.send(link, &Message::Heartbeat(Box::default()).to_bytes());
             }
         }

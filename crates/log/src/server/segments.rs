@@ -473,7 +473,7 @@ impl<S: InnerMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
 
     #[inline]
     fn next_frame(&mut self, node: &mut Node<Slots>, frame: &mut Vec<u8>) -> Option<Pid> {
-        self.thrift.next_frame(frame, |frame| {
+        let mut poll = |frame: &mut Vec<u8>| {
             if let Some(to) = node.poll_transmit(frame) {
                 return Some(to);
             }
@@ -482,7 +482,10 @@ impl<S: InnerMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
                 return Some(to);
             }
             self.life.run_mut()?.poll_transmit(frame)
-        })
+        };
+        self.server
+            .authentication
+            .next_frame(frame, |frame| self.thrift.next_frame(frame, &mut poll))
     }
 
     fn patience(&self) -> Duration {

@@ -121,7 +121,11 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     fn admit_sender(&mut self, now: u64, remote: Remote) -> bool {
         let is_admitted = self.admits_votes_of(remote);
         if is_admitted {
-            self.histories.meet(remote.process.index(), remote.run, now);
+            let who = remote.process.index();
+            self.histories.meet(who, remote.run, now);
+            if self.peers.list.get(who).is_some_and(|peer| peer.credentials.is_none()) {
+                self.authentication.meet(who, remote.run);
+            }
         }
         is_admitted
     }
@@ -158,7 +162,11 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     }
 
     fn certified(&mut self, client: ClientId, names: &[String]) {
-        if self.operators.admit(client, names) {
+        // A member of this epoch may still have to learn of its removal from the log.
+        let is_removed = |identity| {
+            self.replica.membership.has_removed(identity) && self.members.place(identity).is_none()
+        };
+        if self.operators.admit(client, names, is_removed) {
             self.connections.all.entry(client).or_insert(Connection::Certified);
         }
     }
@@ -183,6 +191,8 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                 self.programs.is_gone(client);
                 self.waiting.remove(client);
                 self.rivals.remove(client);
+                self.operators.note_disconnect(client);
+                self.authentication.note_disconnect(client);
                 self.scout.note_disconnect(client);
                 if let Some(to) = self.peers.at(client) {
                     let peer = Pid::new(to);
@@ -195,6 +205,10 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                         }
                     }
 
+                    if self.peers.list[to].credentials.is_some() {
+                        self.authentication.doubt(to);
+                    }
+                    self.authentication.drop_frames(to);
                     self.replace_link(to, None);
                     self.table.note_disconnect(to, self.now);
                     self.command_versions.note_disconnect(to);

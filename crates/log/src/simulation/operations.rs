@@ -6,8 +6,9 @@ use super::system::Process;
 use super::volume::{Mount, Volume};
 use super::world::{Crash, SECRET, World, address};
 use super::{MS, PEER_PORT, TIMEOUT};
-use crate::admin::{Access, read_answers, request};
+use crate::admin::read_answers;
 use crate::backup::{self, Writer};
+use crate::message::Message;
 use crate::operation::{Action, Answer, Outcome};
 use crate::platform::environment::{Environment, lock};
 use crate::{Operation, OperationError};
@@ -61,11 +62,10 @@ impl World {
         {
             return call;
         }
-        let access = Access::of(SECRET, None).expect("no certificate is needed");
+        let mut request = crate::secret::disclosure(SECRET);
+        Message::Text(&action.request().expect("a connection can ask for it")).encode(&mut request);
         let end = self.network.borrow_mut().connect(None, host);
-        self.network
-            .borrow_mut()
-            .send(end, request(&access, &action.request().expect("a connection can ask for it")));
+        self.network.borrow_mut().send(end, request);
         Call::Connection(end)
     }
 

@@ -13,7 +13,7 @@ use super::volume::{Mount, Volume};
 use super::{CLIENT_PORT, MS, PEER_PORT, TIMEOUT};
 use crate::config::settings::Settings;
 use crate::error::ReplicaError;
-use crate::message::{Message, hello};
+use crate::message::Message;
 use crate::platform::environment::{Environment, lock};
 use crate::program_id::ProgramId;
 use crate::progress::Heartbeat;
@@ -207,9 +207,9 @@ impl World {
         }
     }
 
-    /// Sends a request as an operator does, and returns the answer if it comes soon.
+    /// Sends a request as the tool of 0.1.7 does, and returns the answer if it comes soon.
     pub(super) fn ask(&mut self, host: usize, question: &str) -> Option<String> {
-        let mut out = hello(SECRET);
+        let mut out = crate::secret::disclosure(SECRET);
         Message::Text(question).encode(&mut out);
         let end = self.network.borrow_mut().connect(None, host);
         self.network.borrow_mut().send(end, out);

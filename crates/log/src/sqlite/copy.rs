@@ -1,9 +1,9 @@
-//! A snapshot is a copy of the database file. It passes `PRAGMA integrity_check` before its first
-//! byte is sent, and again before it is installed.
+//! A snapshot is a copy of the database file, [without deleted rows](scrub). It passes
+//! `PRAGMA integrity_check` before its first byte is sent, and again before it is installed.
 
 use super::binding::{Access, Handle, Open, SqlError, SqlResult};
 use super::error::FULL;
-use super::integrity;
+use super::{integrity, scrub};
 use crate::DiskSnapshot;
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
@@ -16,9 +16,14 @@ const SPARE_BYTES: u64 = 16 << 20;
 pub(super) fn snapshot(open: Open, reader: Box<dyn Handle>, directory: PathBuf) -> DiskSnapshot {
     let file = std::cell::LazyCell::new(move || {
         let file = copy(&*reader, &directory)?;
+        let roots = reader.rows("SELECT rootpage FROM sqlite_schema WHERE rootpage > 0", &[])?;
         // The write-ahead log grows as long as the reader exists.
         drop(reader);
-        verify(open, file.path()).map(|()| file)
+
+        // If the database is damaged, the check describes that better.
+        let scrubbed = scrub::scrub(file.as_file(), roots.iter().map(|row| row[0].unsigned()));
+        verify(open, file.path())?;
+        scrubbed.map(|()| file).map_err(SqlError::from)
     });
 
     Box::new(move |out| {

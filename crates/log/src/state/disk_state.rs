@@ -147,6 +147,10 @@ pub trait DiskState: Sized + Send + 'static {
         false
     }
 
+    /// Called once, before the first command. An event that the state passes to `report` goes where
+    /// [those of the replica](crate::Builder::on_event) go.
+    fn set_reporter(&mut self, _report: Box<dyn Fn(&crate::Event) + Send + Sync>) {}
+
     /// Whether the open batch should be committed before the next slot is applied.
     fn is_batch_full(&self) -> bool {
         false

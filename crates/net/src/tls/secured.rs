@@ -108,7 +108,7 @@ impl Secured {
 }
 
 /// The DNS names of a certificate, without other kinds of names such as IP addresses.
-fn dns_names(certificate: &CertificateDer<'_>) -> Vec<String> {
+pub(crate) fn dns_names(certificate: &CertificateDer<'_>) -> Vec<String> {
     let Ok((_, parsed)) = parse_x509_certificate(certificate) else { return vec![] };
     let Ok(Some(extension)) = parsed.subject_alternative_name() else { return vec![] };
     let dns_name = |name: &GeneralName<'_>| match name {

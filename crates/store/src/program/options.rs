@@ -145,7 +145,8 @@ struct Offline {
     /// Show the cluster, the replica and the slots in the folder of a stopped replica
     #[arg(long, value_name = "FOLDER")]
     inspect: Option<String>,
-    /// Create certificates for these replicas, and a certificate authority if the folder has none
+    /// Create certificates for these replicas, and a certificate authority if the folder has none.
+    /// Its key goes to FOLDER.authority
     #[arg(long, value_name = "FOLDER")]
     certify: Option<String>,
     /// With --certify: the lifetime of the certificates [default: until the year 4096]
@@ -194,8 +195,9 @@ impl Options {
         let defaults =
             self.config.as_ref().map(|file| config::read(Path::new(file))).transpose()?;
         let settings = self.settings.or(defaults.unwrap_or_default());
+        let protection = self.flags.protection();
         if let Some(folder) = self.offline.certify {
-            let issuance = Issuance::default();
+            let issuance = Issuance::default().with_protection(protection);
             let issuance = self.offline.days.map_or(issuance, |days| issuance.valid_for_days(days));
             return Ok(Task::Certify { folder, replicas: settings.replicas()?, issuance });
         }
@@ -215,15 +217,15 @@ impl Options {
             return Ok(Task::Restore { file, config: Config { storage, ..settings.replicas()? } });
         }
         if let Some((address, request)) = self.requests.request()? {
-            let access =
-                Access::of(&settings.secret()?, settings.certificates.as_ref().map(Path::new))?;
+            let certificates = settings.certificates.as_ref().map(Path::new);
+            let access = Access::load(&settings.secret(protection)?, certificates, protection)?;
             return Ok(Task::Request { address, access, request });
         }
         if self.flags.in_memory && settings.storage.is_some() {
             return Err(Error::Combination { option: "--in-memory", expected: "no --storage" });
         }
         let start = start(&settings, &self.join, &self.follow)?;
-        let config = settings.replica(&start)?;
+        let config = settings.replica(&start, protection)?;
         Ok(match self.offline.recover {
             Some(folder) => Task::Recover {
                 config: Config { storage: Some((&folder).into()), ..config },

@@ -41,6 +41,9 @@ pub(crate) fn serve(
         .on_event(log.clone())
         .stop_when(move || stop.load(Ordering::Relaxed))
         .reload_certificates_when(move || reload.swap(false, Ordering::Relaxed));
+    if flags.insecure {
+        builder = builder.insecure();
+    }
     if let Some(address) = listen.peers {
         builder = builder.listen_for_peers(address);
     }

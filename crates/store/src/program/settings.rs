@@ -5,6 +5,7 @@
 use super::error::Error;
 use super::text_file::read_text;
 use heardof_log::{Address, Config, Release, Start, UnknownRelease};
+use heardof_net::Protection;
 use std::path::Path;
 use std::time::Duration;
 
@@ -30,10 +31,12 @@ pub(crate) struct Settings {
     /// The folder for this replica's journals and snapshots
     #[arg(long, value_name = "FOLDER")]
     pub storage: Option<String>,
-    /// A file with the password with which clients (AUTH) and replicas authenticate
+    /// A file with the password with which clients (AUTH) and replicas authenticate. A client
+    /// address beyond loopback needs it
     #[arg(long, value_name = "FILE")]
     pub password: Option<String>,
-    /// A folder with certificates: all connections are secured (TLS 1.3)
+    /// A folder with certificates: all connections are secured (TLS 1.3). Any address beyond
+    /// loopback needs it
     #[arg(long, value_name = "FOLDER")]
     pub certificates: Option<String>,
     /// A silent leader is replaced after four of these: milliseconds, or a time such as 2s [default: 50]
@@ -63,10 +66,20 @@ pub(crate) struct Flags {
     /// Run without --storage, and without the warning about that
     #[arg(long)]
     pub in_memory: bool,
+    /// Run beyond loopback without --certificates or --password, with secrets that all users can
+    /// read, or beside the authority's key. HEARDOF_INSECURE=1 does the same
+    #[arg(long)]
+    pub insecure: bool,
     /// Exit with 0 also if the replica was removed before this start, so that a service manager
     /// does not start it again
     #[arg(long)]
     pub exit_zero_if_removed: bool,
+}
+
+impl Flags {
+    pub(crate) fn protection(self) -> Protection {
+        if self.insecure { Protection::Waived } else { Protection::default() }
+    }
 }
 
 /// The addresses that a replica binds in place of those that it advertises.
@@ -103,7 +116,7 @@ impl Settings {
     }
 
     /// The configuration of this replica. One that joins or follows lists only itself, so it ignores `--id`.
-    pub(crate) fn replica(&self, start: &Start) -> Result<Config, Error> {
+    pub(crate) fn replica(&self, start: &Start, protection: Protection) -> Result<Config, Error> {
         let defaults = self.replicas()?;
         let count = defaults.peer_addresses.len();
         let id = if *start == Start::Member { required("--id", &self.id)? } else { "0" };
@@ -119,7 +132,7 @@ impl Settings {
             compare_every: duration("--compare", &self.compare, ("seconds", Duration::from_secs))?
                 .unwrap_or(defaults.compare_every),
             storage: self.storage.as_ref().map(Into::into),
-            secret: self.secret()?,
+            secret: self.secret(protection)?,
             certificates: self.certificates.as_ref().map(Into::into),
             ..defaults
         })
@@ -165,8 +178,9 @@ impl Settings {
     }
 
     /// The content of the password file; empty without one.
-    pub(crate) fn secret(&self) -> Result<String, Error> {
+    pub(crate) fn secret(&self, protection: Protection) -> Result<String, Error> {
         let Some(path) = &self.password else { return Ok(String::new()) };
+        protection.check_secret(Path::new(path))?;
         let text = read_text(Path::new(path))
             .map_err(|source| Error::ReadPassword { path: path.clone(), source })?;
         match text.trim() {

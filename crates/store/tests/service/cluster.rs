@@ -388,3 +388,10 @@ pub fn silence(history: &[Operation<Counter>], from: u64, to: u64) -> u64 {
     times.sort_unstable();
     times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0) / 1_000_000
 }
+
+/// Writes a file that only its owner can read.
+pub fn write_secret(path: &std::path::Path, text: &str) {
+    std::fs::write(path, text).expect("there is room");
+    std::fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o600))
+        .expect("it is ours");
+}

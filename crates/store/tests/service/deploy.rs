@@ -68,4 +68,7 @@ fn a_removed_replica_stays_down_and_no_open_port_is_published() {
     let compose = read("deploy/compose.yaml");
     let counts = ["ports:", "ports: [\"127.0.0.1:"].map(|text| compose.matches(text).count());
     assert_eq!(counts, [3, 3]);
+    let counts =
+        ["\"--password\"", "\"--certificates\"", "insecure"].map(|it| compose.matches(it).count());
+    assert_eq!(counts, [3, 3, 0]);
 }

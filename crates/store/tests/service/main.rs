@@ -2,6 +2,7 @@
 
 #![allow(unreachable_pub, reason = "a program exports nothing")]
 
+mod access;
 mod backup;
 mod behind;
 #[path = "../../../../fuzz/src/clients.rs"]

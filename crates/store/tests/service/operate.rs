@@ -5,7 +5,7 @@ use crate::cluster::{
 };
 use heardof_linear::broken;
 use heardof_log::{Location, admin};
-use heardof_net::Access;
+use heardof_net::{Access, Channel, Protection};
 use heardof_test_support::wait_until;
 use std::process::{Command, Stdio};
 
@@ -63,7 +63,8 @@ fn what_is_wrong_in_a_configuration_has_a_line() {
 fn asked(cluster: &Cluster, access: &Access, request: &str, end: &str) -> Option<String> {
     let whole = |answer: &[u8]| String::from_utf8_lossy(answer).contains(end);
     let address = cluster.client_addresses[1].into();
-    heardof_net::ask(&address, Some(access), request.as_bytes(), PATIENCE, whole)
+    Channel::open(&address, Some(access), PATIENCE)
+        .and_then(|mut channel| channel.ask(request.as_bytes(), whole))
         .ok()
         .and_then(|text| String::from_utf8(text).ok())
 }
@@ -85,14 +86,15 @@ fn with_certificates_nobody_else_speaks_or_listens() {
         .expect("one more, by the same authority");
     cluster.options = ["--certificates".into(), certificates.display().to_string()].into();
     let cluster = cluster.started();
-    let access = Access::open(&certificates).expect("they are there");
+    let access =
+        Access::all(&certificates, Protection::Required).expect("they are there").remove(0);
     wait_until("they find each other", || {
         asked(&cluster, &access, "SET greeting hello\r\n", "\r\n").as_deref() == Some("+OK\r\n")
     });
     wait_until("it is ready", || {
         asked(&cluster, &access, "GET /ready HTTP/1.1\r\n\r\n", "200 OK").is_some()
     });
-    let stranger = Access::open(&others).expect("they are there");
+    let stranger = Access::all(&others, Protection::Required).expect("they are there").remove(0);
     assert_eq!(asked(&cluster, &stranger, "GET greeting\r\n", "hello"), None, "another authority");
     assert!(
         Client::new(cluster.client_addresses[1], now() + PATIENCE)

@@ -4,9 +4,9 @@
 use crate::cluster::{
     Cluster, PATIENCE, STORE, answer, fails, folder, members, metric, now, spawned, succeeds,
 };
-use crate::cluster::{takes_part, under_load};
+use crate::cluster::{takes_part, under_load, write_secret};
 use heardof_linear::broken;
-use heardof_net::{Access, reserve_addresses};
+use heardof_net::{Access, Channel, Protection, reserve_addresses};
 use heardof_test_support::wait_until;
 use std::fs;
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -76,7 +76,7 @@ fn a_snapshot_is_written_on_demand() {
 fn a_request_fails_without_the_password_or_with_nothing_to_act_on() {
     let directory = folder("refused requests");
     let (password, file) = (directory.join("password"), directory.join("backup"));
-    fs::write(&password, "sesame\n").expect("there is room");
+    write_secret(&password, "sesame\n");
     let mut cluster = Cluster::new(1);
     cluster.options = ["--password".into(), password.display().to_string()].into();
     let cluster = cluster.started();
@@ -102,13 +102,12 @@ fn certificates_are_replaced_without_a_restart() {
     cluster.options = ["--certificates".into(), live.display().to_string()].into();
     let mut cluster = cluster.started();
     let (addresses, options) = (cluster.client_addresses.clone(), cluster.options.clone());
-    let [old_client, new_client] =
-        [&live, &new].map(|folder| Access::open(folder).expect("they were made"));
+    let [old_client, new_client] = [&live, &new]
+        .map(|folder| Access::all(folder, Protection::Required).expect("they were made").remove(0));
     let writes = |client: &Access, id: usize| {
         let address = addresses[id].into();
-        let answer = heardof_net::ask(&address, Some(client), b"SET a b\r\n", PATIENCE, |answer| {
-            answer.ends_with(b"\n")
-        });
+        let answer = Channel::open(&address, Some(client), PATIENCE)
+            .and_then(|mut channel| channel.ask(b"SET a b\r\n", |answer| answer.ends_with(b"\n")));
         answer.is_ok_and(|answer| answer == b"+OK\r\n")
     };
     wait_until("they find each other", || (0..3).all(|id| writes(&old_client, id)));

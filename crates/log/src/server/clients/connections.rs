@@ -7,6 +7,7 @@ use crate::machine::InnerMachine;
 use crate::message::Message;
 use crate::platform::network::Network;
 use crate::replica::Replica;
+use crate::server::authentication::Trust;
 use crate::server::{Protocol, Server};
 use heardof_net::ClientId;
 use std::collections::BTreeMap;
@@ -29,9 +30,9 @@ pub(crate) enum Connection<C> {
     Certified,
     /// A client, with what its protocol keeps.
     Client(C, Flow),
-    /// A replica that has called this one, and may ask. It is trusted if it knows the secret of the
-    /// replicas, or they have none. An operator is such a caller, too, but shows no credentials.
-    Caller { is_trusted: bool, credentials: Option<Box<Credentials>>, freshness: Freshness },
+    /// A replica that has called this one, and may ask. An operator is such a caller, too, but
+    /// shows no credentials.
+    Caller { trust: Trust, credentials: Option<Box<Credentials>>, freshness: Freshness },
     /// A replica that this one has called: its answers are believed.
     Called,
 }
@@ -149,10 +150,7 @@ impl<C> Connections<C> {
     #[inline]
     pub(crate) fn update_overflow(&mut self, clients: &mut impl Network) {
         let is_replica = |client: &&ClientId| {
-            matches!(
-                self.all.get(client),
-                Some(Connection::Caller { is_trusted: true, credentials: Some(_), .. })
-            )
+            matches!(self.all.get(client), Some(Connection::Caller { credentials: Some(_), .. }))
         };
         self.overflow.iter().filter(is_replica).for_each(|client| clients.keep(*client));
         self.overflow.clear();
