@@ -103,6 +103,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             let event = Event::warn("secret_refused").with("replica", self.name(who));
             self.events.emit(&event.with("why", why));
         }
+        callee.filter(|_| is_proved).inspect(|who| self.table.note_proof(*who, self.now));
         is_proved.then_some(())
     }
 

@@ -76,6 +76,8 @@ struct Contact {
 #[derive(Clone, Copy)]
 struct Question {
     sent_at: u64,
+    /// Later than that, if it has waited for the proof of the secret.
+    left_at: u64,
     /// How many slots were applied here then.
     applied: u64,
 }
@@ -101,7 +103,12 @@ impl PeerTable {
 
     /// A heartbeat leaves while so many slots are applied here.
     pub(super) fn note_question(&mut self, who: usize, applied: u64, now: u64) {
-        self.contacts[who].asked = Some(Question { sent_at: now, applied });
+        self.contacts[who].asked = Some(Question { sent_at: now, left_at: now, applied });
+    }
+
+    /// The callee has proved the secret, so the heartbeat that has waited for that leaves.
+    pub(super) fn note_proof(&mut self, who: usize, now: u64) {
+        self.contacts[who].asked.iter_mut().for_each(|question| question.left_at = now);
     }
 
     /// Returns the round trip, if the heartbeat answers the open question.
@@ -142,7 +149,7 @@ impl PeerTable {
             contact.behind = applied_before.saturating_sub(sender.applied);
             contact.ahead = sender.applied.saturating_sub(applied);
         }
-        question.map(|question| now - question.sent_at)
+        question.map(|question| now - question.left_at)
     }
 
     /// The replica is silent until it answers again.
