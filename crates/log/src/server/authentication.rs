@@ -4,7 +4,7 @@
 //! | what | waits until |
 //! |---|---|
 //! | all that is written to a link | the callee has proved the secret there |
-//! | the frames for a member | it has sent a heartbeat after a proof |
+//! | the frames with data for a member | it has sent a heartbeat after a proof |
 //! | the frames of a member | its [log is compared](super::identity), which needs such a heartbeat |
 //!
 //! A replica of 0.1.7 needs the secret itself. It gets it only if it is known to be at the called
@@ -17,6 +17,7 @@ use crate::secret::{self, Nonce, Tag, is_equal};
 use heardof_core::Pid;
 use heardof_net::{Address, ClientId, Endpoint, NetError, Waker};
 use heardof_node::lineage::SILENT;
+use heardof_node::wire::{self, SectionKind};
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
 
@@ -242,7 +243,7 @@ impl Authentication {
         loop {
             let to = poll(frame)?;
             let member = &mut self.members[to.index()];
-            if member.run.is_some() || self.secret.is_empty() {
+            if member.run.is_some() || self.secret.is_empty() || is_sign_of_life(frame) {
                 return Some(to);
             }
             if member.frame_bytes + frame.len() <= MAX_HELD_BYTES {
@@ -251,6 +252,13 @@ impl Authentication {
             }
         }
     }
+}
+
+/// A hello or a keepalive has no data. Without them, a member whose heartbeats pass would seem to
+/// have a broken peer address.
+fn is_sign_of_life(frame: &[u8]) -> bool {
+    wire::sections(frame)
+        .all(|section| section.kind == SectionKind::Here && section.payload.is_empty())
 }
 
 /// A network that opens each link with a challenge, and holds back what is written until the proof.
@@ -368,7 +376,9 @@ mod tests {
         let mut own = Authentication::new("sesame", 7, 2, false);
         let send = |own: &mut Authentication, count: usize| {
             let mut receivers = std::iter::repeat_n(Pid::new(1), count);
+            // Its first section is one empty message.
             let mut frame = vec![0; MAX_HELD_BYTES / 2];
+            frame[wire::HEADER + 1] = 1;
             std::iter::from_fn(|| own.next_frame(&mut frame, |_| receivers.next())).count()
         };
 
