@@ -288,8 +288,8 @@ impl Orderings {
         refusal.filter(|_| !self.allows_unproved).map_or(Ok(()), Err)
     }
 
-    /// Refuses to prefer an algorithm without any record, unless the stored log `has_run` it. Such a
-    /// log has to open, and its members have to restart one at a time.
+    /// Refuses to prefer an algorithm without any record, unless the stored log `has_run` it. Such
+    /// a log has to open, and its members have to restart one at a time.
     pub(crate) fn check_recorded(
         &self,
         has_run: impl Fn(&OrderingId) -> bool,

@@ -131,7 +131,8 @@ impl<A: Serialize> Answers<A> {
 
 impl<A: Serialize + DeserializeOwned> Answers<A> {
     /// A key is kept for ten minutes in which the cluster serves. A client that counts up is kept
-    /// at least as long, and then until newer clients need [its room](crate::Builder::max_request_keys).
+    /// at least as long, and then until newer clients need
+    /// [its room](crate::Builder::max_request_keys).
     pub const KEPT: Answers<A> = Answers::kept_for(Duration::from_secs(600));
 
     /// Like [`KEPT`](Answers::KEPT), for this time. A key that is submitted again after it is

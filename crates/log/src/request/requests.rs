@@ -215,7 +215,7 @@ impl<A: Send + 'static> Requests<A> {
         Answering::Now
     }
 
-    /// While there is a reason, requests fail with it. Commands that the log has lose their answers.
+    /// While there is a reason, requests fail with it. Open commands lose their answers.
     #[inline]
     pub(crate) fn set_refusal(&mut self, why: Option<Error>) {
         if let Some(why) = &why {

@@ -201,7 +201,7 @@ impl Retained {
         Some(kept)
     }
 
-    /// The time of the log until which no retained key ends, and no id that is executed from now on.
+    /// The time of the log until which no retained key ends, nor an id that is executed later.
     pub(crate) fn next_expiry(&self) -> u64 {
         let next = self.keys.range((self.in_service(), String::new())..).next();
         let key = next.map_or(u64::MAX, |(until, _)| self.past.outages.log_time(*until));

@@ -1,5 +1,5 @@
-//! The cluster serves nothing for longer than request ids live, and clients then retry. For example,
-//! all members are down for two days, and one of them returns with an empty disk.
+//! The cluster serves nothing for longer than request ids live, and clients then retry. For
+//! example, all members are down for two days, and one of them returns with an empty disk.
 
 use super::absence::{HOUR, Order};
 use super::ledger::{Answer, ID_LIFETIME};

@@ -6,8 +6,8 @@
 //! | `(retained 1) NAME` | the requests of that client, and the end of their lifetime |
 //! | `(retained 1) ` | the outages, as the answer of one request |
 //!
-//! Each is a client that has expired at time 0, and whose requests no attempt sees. So release 0.1.7
-//! reads them, and drops them with its next slot, before any other client and without an effect.
+//! Each is a client that has expired at time 0, and whose requests no attempt sees. So release
+//! 0.1.7 drops them with its next slot, before any other client and without an effect.
 
 #[cfg(test)]
 mod tests;
