@@ -152,6 +152,29 @@ fn the_log_goes_on_with_the_slots_after_each_kind_of_failure() {
 
 #[test]
 #[ignore = "slow"]
+fn a_log_that_has_abandoned_an_algorithm_opens_without_its_record() {
+    let folder = folder("abandoned-unrecorded");
+    let mut configs = impatient(with_disks(1, &folder));
+    let logs = open(&configs, &brittle(PANICS_IN_INIT));
+    await_ordering(&logs, "slots", Some("panic"));
+    logs[0].backup(folder.join("backup")).wait().unwrap();
+    close(logs);
+
+    let builder = |config: &Config| Builder::new(config.clone()).ordering(brittle(PANICS_IN_INIT));
+    let assert_opens =
+        |config| close(vec![builder(config).open(Counters::default()).wait().unwrap()]);
+    let first = configs[0].clone();
+    assert_opens(&first);
+    builder(&first).recover(Counters::default()).unwrap();
+    assert_opens(&first);
+
+    configs[0].storage = Some(folder.join("restored"));
+    builder(&configs[0]).restore(folder.join("backup"), Counters::default()).unwrap();
+    assert_opens(&configs[0]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn an_abandoned_algorithm_returns_only_when_an_operator_asks() {
     let configs = impatient(with_disks(3, &folder("abandoned")));
     let logs = open(&configs, &brittle(PANICS));

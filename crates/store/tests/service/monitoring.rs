@@ -1,8 +1,9 @@
 //! What monitoring tools and client libraries read: `/metrics`, `INFO` and `CLIENT INFO`.
 
 use crate::cluster::{Client, Cluster, PATIENCE, answer, folder, metric, now, takes_part};
-use heardof_test_support::wait_until;
-use std::io::{Read, Write};
+use heardof_core::value::digest_bytes;
+use heardof_test_support::{wait_for, wait_until};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::SocketAddr;
 
 /// The whole answer to a pipeline of requests.
@@ -60,4 +61,40 @@ fn metrics_count_commands_reads_syncs_and_errors() {
     wait_until("it has the command", || metric(address, "commands_open") == Some(1));
     drop(client);
     wait_until("it is counted", || metric(address, "requests_abandoned_total") == Some(1));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_replica_in_dispute_serves_only_its_monitoring_until_a_comparison() {
+    let directory = folder("dispute");
+    let mut cluster = Cluster::with(1, Some(directory.clone()));
+    let address = cluster.client_addresses[0];
+    let mut events =
+        BufReader::new(cluster.replicas[0].stdout.take().expect("it is piped")).lines();
+    let id = wait_for("the cluster has its identity", || {
+        Some(events.next()?.ok()?.split_once("event=cluster id=")?.1.to_owned())
+    });
+    assert_eq!(answer(address, "SET a 1"), "+OK");
+    cluster.kill(0);
+
+    // No command makes two stores differ, so this is the file of a replica that has found that.
+    let body = format!("{id} 1");
+    let note = format!("disputed 1 {:x}\n{body}", digest_bytes(body.as_bytes()));
+    std::fs::write(directory.join("0/disputed"), note).expect("there is room");
+    let restart = |cluster: &mut Cluster, period: &str| {
+        cluster.options.extend(["--compare".into(), period.into()]);
+        cluster.replicas[0] = cluster.replica(0);
+    };
+
+    restart(&mut cluster, "100000000000");
+    wait_until("it listens", || metric(address, "ready") == Some(0));
+    for request in ["GET a", "SET a 2"] {
+        assert!(answer(address, request).starts_with("-CLUSTERDOWN the state of this replica"));
+    }
+    cluster.kill(0);
+
+    restart(&mut cluster, "1");
+    wait_until("a majority has its state", || metric(address, "ready") == Some(1));
+    assert_eq!(answer(address, "INCR a"), ":2");
+    assert!(!directory.join("0/disputed").exists());
 }
