@@ -65,10 +65,19 @@ fn explain(error: io::Error, patience: Duration) -> io::Error {
     }
 }
 
+/// A replica has refused the certificate.
+#[derive(Debug, thiserror::Error)]
+#[error("{REMOVED_NAME}")]
+struct RemovedName;
+
+fn is_removed_name(error: &io::Error) -> bool {
+    error.get_ref().is_some_and(|cause| cause.is::<RemovedName>())
+}
+
 /// Fails if the replica has refused the certificate.
 fn accepted(answer: &str) -> io::Result<&str> {
     if answer == REMOVED_NAME {
-        return Err(io::Error::new(io::ErrorKind::PermissionDenied, REMOVED_NAME));
+        return Err(io::Error::new(io::ErrorKind::PermissionDenied, RemovedName));
     }
     Ok(answer)
 }
@@ -191,7 +200,7 @@ fn repeat(
                 // The change has just begun.
                 _ => {}
             },
-            Err(error) if error.kind() == io::ErrorKind::PermissionDenied => return Err(error),
+            Err(error) if is_removed_name(&error) => return Err(error),
             Err(_) => at = others.next().unwrap_or(at),
         }
         std::thread::park_timeout(PAUSE);

@@ -3,7 +3,8 @@
 
 use crate::files::{create_directory, parent_directory, sync_directory};
 use crate::keys::{SIGNERS, private_file};
-use crate::tls::{AUTHORITY, AUTHORITY_KEY, certificate_name, files_of, verify_issued};
+use crate::protection::AUTHORITY_KEY;
+use crate::tls::{AUTHORITY, certificate_name, files_of, verify_issued};
 use crate::{Cluster, NetError, Protection};
 use heardof_core::Pid;
 use rcgen::{

@@ -23,7 +23,7 @@
 mod barrier;
 mod roles;
 
-use crate::{Address, Endpoint, NetError, Protection};
+use crate::{Address, Endpoint, INSECURE_HINT, NetError, Protection};
 use barrier::BarrierRoles;
 use heardof_core::assumptions::network_predicates;
 use heardof_core::ir::typed::Typed;
@@ -320,6 +320,20 @@ impl Cluster {
                      \"none\" and {folder}"
                 )))
             }
+            _ => Ok(()),
+        }
+    }
+
+    /// Refuses a cluster whose frames would leave the machine without TLS.
+    pub(crate) fn check_transport(&self) -> Result<(), NetError> {
+        let addresses = Pid::all(self.n()).filter_map(|process| self.endpoint(process).address());
+        match self.protection.first_exposed(&Vec::from_iter(addresses)) {
+            Some(address) if self.transport != TransportKind::Tls => Err(self.problem(format!(
+                "{address} is not a loopback address, and over {} anybody who reaches it can read \
+                 the data and act as a process; set transport = \"tls\", and run `heardof \
+                 certificates --cluster {}`. {INSECURE_HINT}",
+                self.transport, self.file
+            ))),
             _ => Ok(()),
         }
     }

@@ -316,7 +316,7 @@ impl Host {
         seed: u64,
         truncation: Truncation,
     ) -> Result<(Host, Option<BTreeMap<InstanceId, Entry>>), NetError> {
-        crate::protection::check_transport(cluster)?;
+        cluster.check_transport()?;
         cluster.admits(storage)?;
         let mut identity = identity.clone();
         let (disk, entries) = storage

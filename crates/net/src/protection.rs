@@ -1,10 +1,11 @@
 //! What a process demands before it serves: TLS beyond loopback, and secrets that other users cannot
 //! read. For example, a key with the mode 0644 is refused unless `HEARDOF_INSECURE=1` is set.
 
-use crate::tls::AUTHORITY_KEY;
-use crate::{Address, Cluster, NetError, TransportKind};
-use heardof_core::Pid;
+use crate::{Address, NetError};
 use std::path::Path;
+
+/// The key of an authority that may have more to sign.
+pub(crate) const AUTHORITY_KEY: &str = "ca.key";
 
 /// The last part of each refusal.
 pub const INSECURE_HINT: &str =
@@ -68,20 +69,6 @@ impl Protection {
     }
 }
 
-/// Refuses a cluster whose frames would leave the machine without TLS.
-pub(crate) fn check_transport(cluster: &Cluster) -> Result<(), NetError> {
-    let addresses = Pid::all(cluster.n()).filter_map(|process| cluster.endpoint(process).address());
-    match cluster.protection.first_exposed(&Vec::from_iter(addresses)) {
-        Some(address) if cluster.transport != TransportKind::Tls => Err(cluster.problem(format!(
-            "{address} is not a loopback address, and over {} anybody who reaches it can read the \
-             data and act as a process; set transport = \"tls\", and run `heardof certificates \
-             --cluster {}`. {INSECURE_HINT}",
-            cluster.transport, cluster.file
-        ))),
-        _ => Ok(()),
-    }
-}
-
 /// The directories above the file do not count: a copy or a mount leaves their protection behind.
 #[cfg(unix)]
 fn is_readable_by_all(path: &Path) -> bool {
@@ -97,6 +84,8 @@ fn is_readable_by_all(_: &Path) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{Cluster, TransportKind};
+    use heardof_core::Pid;
 
     #[test]
     fn beyond_loopback_a_cluster_needs_tls() {
@@ -118,7 +107,7 @@ mod tests {
                 );
                 let mut cluster = Cluster::parse("cluster.toml", &text).unwrap();
                 cluster.protection = protection;
-                check_transport(&cluster).is_ok()
+                cluster.check_transport().is_ok()
             };
 
             let found = ["udp", "tcp", "tls"].map(|it| is_accepted(it, Protection::Required));

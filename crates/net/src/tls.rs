@@ -17,6 +17,7 @@ mod watch;
 
 pub(crate) use secured::{Secured, dns_names};
 
+use crate::protection::AUTHORITY_KEY;
 use crate::{Cluster, NetError, Protection};
 use heardof_core::Pid;
 use mio::net::TcpStream;
@@ -39,9 +40,6 @@ use x509_parser::prelude::{ASN1Time, X509Certificate, parse_x509_certificate};
 
 /// The certificate of the authority, in the folder of the cluster's certificates.
 pub const AUTHORITY: &str = "ca.pem";
-
-/// The key of an authority that may have more to sign.
-pub(crate) const AUTHORITY_KEY: &str = "ca.key";
 
 const IS_CONFIGURED: &str = "a configuration with TLS 1.3 has what a connection needs";
 

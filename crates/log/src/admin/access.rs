@@ -1,7 +1,7 @@
 //! The credentials of an operator, and the connections that they open. For example,
 //! `Access::of("sesame", None)` proves that secret to a replica, and never sends it.
 
-use super::{exchange, explain, is_reconnecting};
+use super::{exchange, explain, is_reconnecting, is_removed_name};
 use crate::cluster::directory::identity_of_holder;
 use crate::config::redacted;
 use crate::message::{self, Envelope, HELLO, Message, Side};
@@ -71,9 +71,7 @@ impl Access {
         loop {
             let channel = self.open(address, certificates.next().as_ref(), patience);
             match work(channel?) {
-                Err(error)
-                    if error.kind() == ErrorKind::PermissionDenied
-                        && certificates.peek().is_some() => {}
+                Err(error) if is_removed_name(&error) && certificates.peek().is_some() => {}
                 result => return result,
             }
         }

@@ -209,6 +209,7 @@ fn networks_may_part_replicas() {
         .iter()
         .map(|name| ["ip", "netns", "exec", name].map(String::from).into())
         .collect();
+    cluster.options.push("--insecure".into());
     let cluster = cluster.started();
     let faults = [Fault::Isolated, Fault::Mute, Fault::Deaf, Fault::ApartFromOne];
     strikes(&cluster, Some(&nets), &faults, Duration::from_millis(1500));
