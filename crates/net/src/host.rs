@@ -624,6 +624,23 @@ mod tests {
     }
 
     #[test]
+    #[cfg(unix)]
+    fn a_trace_is_private_even_if_its_file_was_not() {
+        use std::os::unix::fs::PermissionsExt;
+
+        let directory = crate::disk::tests::folder("private-trace");
+        std::fs::create_dir_all(&directory).unwrap();
+        let path = directory.join("trace");
+        let begin = |path: &Path| TraceFile::begin(path, "a header\n".into());
+        for open in [begin, begin, TraceFile::append] {
+            open(&path).unwrap();
+            assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+            std::fs::set_permissions(&path, PermissionsExt::from_mode(0o644)).unwrap();
+        }
+        std::fs::remove_dir_all(directory).unwrap();
+    }
+
+    #[test]
     fn a_service_waits_until_its_recording_has_room() {
         let directory = crate::disk::tests::folder("full-trace");
         let addresses = crate::reserve_addresses(1).unwrap().leak();
