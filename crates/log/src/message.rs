@@ -35,8 +35,11 @@ pub(crate) enum Message<'a> {
         nonce: [u64; 2],
         tag: [u8; 32],
     },
-    /// What release 0.1.7 sends and expects instead.
-    Secret(&'a [u8]),
+    /// What release 0.1.7 sends and expects instead. It ignores whether the sender has proofs.
+    Secret {
+        secret: &'a [u8],
+        has_proofs: bool,
+    },
     /// Question and answer have this form.
     Heartbeat(Box<Heartbeat>),
 
@@ -244,7 +247,9 @@ impl Message<'_> {
         match *self {
             Message::Challenge(nonce) => put(out, kind::CHALLENGE, &nonce, &[]),
             Message::Proof { nonce, tag } => put(out, kind::PROOF, &nonce, &tag),
-            Message::Secret(secret) => put(out, kind::SECRET, &[0], secret),
+            Message::Secret { secret, has_proofs } => {
+                put(out, kind::SECRET, &[has_proofs.into()], secret)
+            }
             Message::Heartbeat(ref beat) => put_text(out, &beat.to_string()),
 
             Message::Forward { reason, incarnation, records } => {
@@ -378,7 +383,7 @@ impl<'a> Envelope<'a> {
             kind::PROOF => {
                 Message::Proof { nonce: [word, take_word(&mut body)?], tag: body.try_into().ok()? }
             }
-            kind::SECRET => Message::Secret(body),
+            kind::SECRET => Message::Secret { secret: body, has_proofs: word != 0 },
             kind::TEXT => decode_text(self.text()?, sender),
             kind::PROPOSE => forward(ForwardReason::Propose),
             kind::AFRESH => forward(ForwardReason::Afresh),

@@ -30,7 +30,8 @@ pub(crate) fn challenge(nonce: Nonce) -> Vec<u8> {
 
 /// What a caller begins with at a replica of 0.1.7.
 pub(crate) fn disclosure(secret: &str) -> Vec<u8> {
-    [&[HELLO][..], &Message::Secret(secret.as_bytes()).to_bytes()].concat()
+    let message = Message::Secret { secret: secret.as_bytes(), has_proofs: true };
+    [&[HELLO][..], &message.to_bytes()].concat()
 }
 
 /// The callee's answer to a challenge, and the tag that it expects in return.

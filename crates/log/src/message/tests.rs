@@ -33,7 +33,8 @@ fn either_side_may_send_a_request() {
     let table: [(Message<'_>, Golden<'_>); _] = [
         (Challenge([5, 6]), (30, &[5, 6], &[])),
         (Proof { nonce: [5, 6], tag: [7; 32] }, (31, &[5, 6], &[7; 32])),
-        (Secret(b"sesame"), (8, &[0], b"sesame")),
+        (Secret { secret: b"sesame", has_proofs: false }, (8, &[0], b"sesame")),
+        (Secret { secret: b"sesame", has_proofs: true }, (8, &[1], b"sesame")),
         (Heartbeat(Box::default()), (7, &[0], b"heartbeat 1\n")),
         (forward(ForwardReason::Propose), (1, &[5], b"r")),
         (forward(ForwardReason::PassOn), (12, &[5], b"r")),

@@ -8,8 +8,8 @@
 //! | the frames of a member | its [log is compared](super::identity), which needs such a heartbeat |
 //!
 //! A replica of 0.1.7 needs the secret itself. It gets it only if it is known to be at the called
-//! address: it has just called with the secret, and has named that address. No member calls a
-//! learner, so that one relies on the member's certificate instead.
+//! address: it has called with the secret, and has named that address. Without TLS, that call must be
+//! recent. No member calls a learner, so that one relies on the member's certificate alone.
 
 use crate::message::{HELLO, Message};
 use crate::platform::network::Network;
@@ -24,15 +24,18 @@ use std::io;
 /// How many bytes of frames wait for one member. Further ones are dropped, as by a network.
 const MAX_HELD_BYTES: usize = 64 << 10;
 
+/// How many replicas of 0.1.7 are remembered.
+const MAX_EARLIER: usize = 256;
+
 /// What a caller has shown.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Trust {
     Unproved,
     /// It has to send this tag.
     Challenged(Tag),
-    /// It has proved the secret, or there is none.
+    /// It knows the secret, or there is none.
     Proved,
-    /// It has sent the secret, as 0.1.7 does.
+    /// It has sent the secret, and runs 0.1.7.
     Disclosed,
 }
 
@@ -48,14 +51,14 @@ pub(super) struct Authentication {
     secret: String,
     /// The last one that was used: the run of this server, and a counter.
     nonce: Nonce,
-    /// A member that closes a link gets the secret in the next one, after it has shown its
-    /// certificate.
-    relies_on_certificates: bool,
+    /// Each callee shows a certificate before it gets anything.
+    has_tls: bool,
+    is_learner: bool,
     challenges: BTreeMap<ClientId, Challenge>,
     /// The links that wait for the next write, with all that they are to send.
     confirmed: Vec<(ClientId, Vec<u8>)>,
-    /// The callers of 0.1.7, with their client addresses and the times of their last heartbeats.
-    earlier: BTreeMap<ClientId, (Address, u64)>,
+    /// The client addresses of callers of 0.1.7, with the times of their last heartbeats.
+    earlier: Vec<(Address, u64)>,
     /// By process id.
     members: Vec<Member>,
     released: VecDeque<(Pid, Vec<u8>)>,
@@ -80,11 +83,12 @@ struct Member {
 
 /// The connections.
 impl Authentication {
-    pub(super) fn new(secret: &str, run: u64, n: usize, relies_on_certificates: bool) -> Self {
+    pub(super) fn new(secret: &str, run: u64, n: usize, has_tls: bool, is_learner: bool) -> Self {
         Authentication {
             secret: secret.into(),
             nonce: [run, 0],
-            relies_on_certificates,
+            has_tls,
+            is_learner,
             members: vec![Member::default(); n],
             ..Authentication::default()
         }
@@ -115,10 +119,13 @@ impl Authentication {
             {
                 Trust::Proved
             }
-            (Trust::Unproved, Message::Secret(it)) if is_equal(it, self.secret.as_bytes()) => {
-                Trust::Disclosed
+            (Trust::Unproved, Message::Secret { secret, has_proofs })
+                if is_equal(secret, self.secret.as_bytes()) =>
+            {
+                // Otherwise two upgraded replicas would take each other for earlier ones.
+                if *has_proofs { Trust::Proved } else { Trust::Disclosed }
             }
-            (Trust::Proved, Message::Secret(_)) => Trust::Proved,
+            (Trust::Proved, Message::Secret { .. }) => Trust::Proved,
             _ => return Err(()),
         };
         Ok(None)
@@ -143,13 +150,23 @@ impl Authentication {
         true
     }
 
-    /// A replica that has sent the secret has named its client address. Returns whether that is new.
-    pub(super) fn note_earlier(&mut self, caller: ClientId, address: &Address, now: u64) -> bool {
-        self.earlier.insert(caller, (address.clone(), now)).is_none()
+    /// A replica has named its client address. Returns whether it is newly known to run 0.1.7.
+    pub(super) fn note_caller(&mut self, trust: Trust, address: &Address, now: u64) -> bool {
+        let was_known = self.is_earlier(address, now);
+        self.earlier.retain(|(known, _)| known != address);
+        if trust == Trust::Disclosed && self.earlier.len() < MAX_EARLIER {
+            self.earlier.push((address.clone(), now));
+        }
+        !was_known && self.is_earlier(address, now)
+    }
+
+    /// It outlasts the connection: no member calls a removed replica, which still has to ask them.
+    fn is_earlier(&self, address: &Address, now: u64) -> bool {
+        let mut calls = self.earlier.iter().filter(|(known, _)| known == address);
+        calls.any(|(_, heard_at)| self.has_tls || now < heard_at + SILENT)
     }
 
     pub(super) fn note_disconnect(&mut self, connection: ClientId) {
-        self.earlier.remove(&connection);
         if let Some(Challenge { member: Some(who), .. }) = self.challenges.remove(&connection) {
             self.members[who.index()].has_ignored_challenge = true;
         }
@@ -172,15 +189,11 @@ impl Authentication {
             return vec![HELLO];
         }
 
-        let address = at.address();
-        let has_called = self
-            .earlier
-            .values()
-            .any(|(named, heard_at)| Some(named) == address.as_ref() && now < heard_at + SILENT);
+        let has_called = at.address().is_some_and(|address| self.is_earlier(&address, now));
         let has_ignored = member.is_some_and(|who| {
             std::mem::take(&mut self.members[who.index()].has_ignored_challenge)
         });
-        if has_called || has_ignored && self.relies_on_certificates {
+        if has_called || has_ignored && self.has_tls && self.is_learner {
             return secret::disclosure(&self.secret);
         }
 
@@ -341,24 +354,28 @@ mod tests {
 
     #[test]
     fn the_secret_goes_only_to_where_a_replica_of_0_1_7_is() {
-        let mut own = Authentication::new("sesame", 7, 2, false);
+        let mut own = Authentication::new("sesame", 7, 2, false, true);
         assert_eq!([0, 1].map(|now| discloses(&mut own, 1, now)), [false; 2]);
 
-        own.note_earlier(2, &at(1).address().unwrap(), 0);
+        assert!(own.note_caller(Trust::Disclosed, &at(1).address().unwrap(), 0));
         let calls = [(1, 1), (2, 1), (1, SILENT)];
         assert_eq!(calls.map(|(port, now)| discloses(&mut own, port, now)), [true, false, false]);
-        own.note_disconnect(2);
+        own.note_caller(Trust::Proved, &at(1).address().unwrap(), 1);
         assert!(!discloses(&mut own, 1, 1));
 
-        let mut learner = Authentication::new("sesame", 7, 2, true);
+        let mut member = Authentication::new("sesame", 7, 2, true, false);
+        assert_eq!([0, 1].map(|now| discloses(&mut member, 1, now)), [false; 2]);
+
+        let mut learner = Authentication::new("sesame", 7, 2, true, true);
         assert_eq!([0, 1, 2].map(|now| discloses(&mut learner, 1, now)), [false, true, false]);
     }
 
     #[test]
     fn a_caller_is_trusted_after_the_right_proof_only() {
-        let mut own = Authentication::new("sesame", 7, 2, false);
+        let mut own = Authentication::new("sesame", 7, 2, false, true);
         let mut trust = own.first_trust();
-        for wrong in [Message::AskMembers, Message::Secret(b"other")] {
+        for wrong in [Message::AskMembers, Message::Secret { secret: b"other", has_proofs: false }]
+        {
             assert_eq!(own.hear_caller(&mut trust, &wrong), Err(()));
         }
 
@@ -373,7 +390,7 @@ mod tests {
 
     #[test]
     fn frames_wait_for_the_proof_of_their_receiver() {
-        let mut own = Authentication::new("sesame", 7, 2, false);
+        let mut own = Authentication::new("sesame", 7, 2, false, true);
         let send = |own: &mut Authentication, count: usize| {
             let mut receivers = std::iter::repeat_n(Pid::new(1), count);
             // Its first section is one empty message.

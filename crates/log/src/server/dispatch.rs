@@ -1,7 +1,6 @@
 //! Admits the [messages](crate::message) of replicas and operators, and passes each to its handler.
 //! For example, commands from a replica of another cluster are dropped before they are decoded.
 
-use super::authentication::Trust;
 use super::catch_up::Offer;
 use super::clients::connections::Connection;
 use super::{Protocol, Server};
@@ -116,10 +115,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             self.authentication.note_proof(who, beat.run);
         }
 
-        if let Some(Connection::Caller { trust: Trust::Disclosed, .. }) =
-            self.connections.all.get(&from)
+        if let Some(Connection::Caller { trust, .. }) = self.connections.all.get(&from)
             && let Some(location) = &progress.location
-            && self.authentication.note_earlier(from, &location.clients, self.now)
+            && self.authentication.note_caller(*trust, &location.clients, self.now)
         {
             self.heartbeats.hurry();
         }
@@ -156,7 +154,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         message: Message<'_>,
     ) -> Option<()> {
         match (message, callee) {
-            (Message::Challenge(_) | Message::Proof { .. } | Message::Secret(_), _) => return None,
+            (Message::Challenge(_) | Message::Proof { .. } | Message::Secret { .. }, _) => {
+                return None;
+            }
             (Message::Heartbeat(beat), Some(who)) => {
                 self.note_authenticated(from, callee, &beat);
                 self.heard_heartbeat(who, *beat)

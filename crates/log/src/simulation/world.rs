@@ -207,7 +207,7 @@ impl World {
         }
     }
 
-    /// Sends a request as the tool of 0.1.7 does, and returns the answer if it comes soon.
+    /// Sends a request as an operator does, and returns the answer if it comes soon.
     pub(super) fn ask(&mut self, host: usize, question: &str) -> Option<String> {
         let mut out = crate::secret::disclosure(SECRET);
         Message::Text(question).encode(&mut out);
