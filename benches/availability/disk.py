@@ -7,6 +7,7 @@ those of Linux on x86-64; see seccomp_unotify(2).
 
 import ctypes
 import fcntl
+import os
 import select
 import signal
 import socket
@@ -59,7 +60,11 @@ class Disk:
         parent, child = socket.socketpair()
         with parent, child:
             process = subprocess.Popen(
-                command, stdout=output, stderr=output, preexec_fn=lambda: _prepare_child(child)
+                command,
+                stdout=output,
+                stderr=output,
+                env=dict(os.environ, HEARDOF_NEW_CLUSTER="1"),
+                preexec_fn=lambda: _prepare_child(child),
             )
             _, [listener], _, _ = socket.recv_fds(parent, 1, 1)
 

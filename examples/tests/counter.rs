@@ -15,6 +15,7 @@ impl Server {
     fn start(directory: &Path, id: usize, addresses: &[SocketAddr]) -> Server {
         let addresses = Vec::from_iter(addresses.iter().map(SocketAddr::to_string));
         let child = Command::new(env!("CARGO_BIN_EXE_counter"))
+            .env("HEARDOF_NEW_CLUSTER", "1")
             .args([id.to_string(), addresses[..3].join(","), addresses[3..6].join(",")])
             .arg(&addresses[6 + id])
             .current_dir(directory)

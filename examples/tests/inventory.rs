@@ -27,6 +27,7 @@ fn start(http: &[SocketAddr], peers: &[SocketAddr], clients: &[SocketAddr]) -> S
         let words = [http.to_string(), me.to_string(), list(peers), list(clients)];
         servers.0.push(
             Command::new(env!("CARGO_BIN_EXE_inventory"))
+                .env("HEARDOF_NEW_CLUSTER", "1")
                 .args(words)
                 .current_dir(directory)
                 .stdout(Stdio::piped())

@@ -100,6 +100,7 @@ fn configure(data: &Path) -> Vec<SocketAddr> {
 fn spawn(data: &Path, http: &[SocketAddr], id: usize, option: &[&str]) -> Child {
     let words = ["cluster.toml", &id.to_string(), ".", &http[id].to_string()];
     Command::new(env!("CARGO_BIN_EXE_kv"))
+        .env("HEARDOF_NEW_CLUSTER", "1")
         .args(words)
         .args(option)
         .current_dir(data)

@@ -103,6 +103,7 @@ impl Cluster {
         let events =
             if std::env::var_os("EVENTS").is_some() { Stdio::inherit() } else { Stdio::null() };
         command
+            .env("HEARDOF_NEW_CLUSTER", "1")
             .arg(self.http[id].to_string())
             .args(words)
             .current_dir(&self.data)

@@ -75,14 +75,15 @@ fn three_processes_answer_and_survive_kills() {
         text.replace(&format!("127.0.0.1:740{id}\""), &format!("{}\"", peers[id]))
     });
     fs::write(directory.join("cluster.toml"), cluster).expect("the directory is writable");
-    let start = |ids: &[usize]| {
+    let start_with = |ids: &[usize], option: &[&str]| {
         let mut servers: Vec<Server> =
-            ids.iter().map(|id| Server::start(&directory, *id, clients[*id], &[])).collect();
+            ids.iter().map(|id| Server::start(&directory, *id, clients[*id], option)).collect();
         servers.iter_mut().for_each(Server::wait_until_ready);
         servers
     };
+    let start = |ids: &[usize]| start_with(ids, &[]);
 
-    let mut servers = start(&[0, 1, 2]);
+    let mut servers = start_with(&[0, 1, 2], &["--new-cluster"]);
     assert_eq!(send(clients[2], "get greeting"), "not found");
     assert_eq!(send(clients[0], "set greeting hello, world"), "ok");
     assert_eq!(send(clients[1], "get greeting"), "value: hello, world");

@@ -150,6 +150,9 @@ fn teach(program: Program, path: &Path, storage: Option<&Path>) -> Fallible<()> 
                 })
                 .arg(own);
         }
+        if program == Program::Store {
+            command.arg(if storage.is_some() { "--new-cluster" } else { "--in-memory" });
+        }
         replicas.0.push(
             command
                 .stdout(Stdio::null())

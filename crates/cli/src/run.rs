@@ -13,6 +13,7 @@ use heardof_drivers::terminal::print_event;
 use heardof_drivers::typed::default_input;
 use heardof_net::cluster::assumed_predicates;
 use heardof_net::{Cluster, Ending, Event, Options, Outcome, Recovery, TransportKind};
+use heardof_net::{consent, directory};
 use heardof_node::Output;
 use rustls::pki_types::ServerName;
 use serde_json::json;
@@ -43,6 +44,31 @@ fn cluster_of(entry: &Entry, args: &args::Run) -> Result<Cluster, Failure> {
     Ok(cluster)
 }
 
+/// Refuses a start that may have forgotten the votes of an earlier one. The peers may have exited
+/// or forgotten them too, so only the operator can know.
+fn check_storage(cluster: &Cluster, args: &args::Run) -> Result<(), Failure> {
+    let has_consent = args.new_cluster || consent::is_in_environment();
+    match (&args.storage, cluster.recovery) {
+        (None, Some(Recovery::None)) if !args.in_memory => Err(Failure::usage(format!(
+            "expected --storage FOLDER, with recovery = \"disk\" in {}; or --in-memory, for a \
+             process that is never started again",
+            args.cluster.display()
+        ))),
+        (Some(folder), Some(Recovery::Disk))
+            if !has_consent && !directory(folder).log_path(Pid::new(args.id)).exists() =>
+        {
+            Err(Failure::usage(format!(
+                "{} has no state of p{}. If the process has run before, start it with its folder: \
+                 check the path and the mounts. If this is its first start, add --new-cluster",
+                std::path::absolute(folder).as_ref().unwrap_or(folder).display(),
+                args.id
+            )))
+        }
+        // The driver refuses a folder that does not fit the cluster file.
+        _ => Ok(()),
+    }
+}
+
 pub(crate) fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
     let entry = registry.running(&args.algorithm)?;
     let cluster = cluster_of(entry, args)?;
@@ -62,6 +88,8 @@ pub(crate) fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Fail
         let checked = limits.check(Inflow::Input, &value);
         checked.map_err(|why| Failure::usage(format!("--input {input}: {why}")))?;
     }
+
+    check_storage(&cluster, args)?;
 
     let mut options = Options::new(entry.fingerprint);
     (options.trace, options.storage) = (args.trace.clone(), args.storage.clone());

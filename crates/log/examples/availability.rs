@@ -53,7 +53,8 @@ fn main() -> Result<()> {
     let mut config = Config::parse(id.parse()?, peers, clients)?;
     config.storage = Some(directory.into());
 
-    let builder = Builder::new(config).on_event(|event| eprintln!("{event}"));
+    let builder =
+        Builder::new(config).in_memory().new_cluster().on_event(|event| eprintln!("{event}"));
     let builder = match ordering.as_str() {
         "slots" => builder,
         "stable_log" => builder.ordered_by::<StableLog<Batches>>(),

@@ -47,8 +47,11 @@ impl<C: Command> Cluster<C> {
             let storage = Some(directory.join(me.to_string()));
             let config = Config { storage, ..Config::new(me, peers.to_vec(), clients.to_vec()) };
             let builder = match ordering {
-                "slots" => Builder::new(config),
-                "stable_log" => Builder::new(config).ordered_by::<StableLog<Batches>>(),
+                "slots" => Builder::new(config).in_memory().new_cluster(),
+                "stable_log" => Builder::new(config)
+                    .in_memory()
+                    .new_cluster()
+                    .ordered_by::<StableLog<Batches>>(),
                 _ => return Err(USAGE.into()),
             };
             // Small journals would need successors, whose background jobs vary in their timing.

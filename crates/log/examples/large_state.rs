@@ -124,6 +124,7 @@ fn open(directory: &Path) -> Result<[Member; MEMBERS]> {
             compare_every: COMPARE_EVERY,
             ..Config::new(me, peers.to_vec(), clients.to_vec())
         })
+        .new_cluster()
     });
 
     let opening = builders.map(|builder| (builder.clone().open(Table::default()), builder));

@@ -62,7 +62,7 @@ fn main() -> Result<()> {
     let builder = |me: usize| {
         let storage = Some(directory.join(me.to_string()));
         let config = Config { storage, ..Config::new(me, peers.to_vec(), clients.to_vec()) };
-        Builder::new(config).ordered_by::<StableLog<Batches>>()
+        Builder::new(config).in_memory().new_cluster().ordered_by::<StableLog<Batches>>()
     };
     let builders: Vec<Builder> = (0..MEMBERS).map(builder).collect();
 

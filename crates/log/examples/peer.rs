@@ -82,10 +82,10 @@ impl Protocol for Harness {
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     signal_hook::flag::register(signal_hook::consts::SIGTERM, ENDS.clone())?;
     let structs = harness::has_flag("--structs");
-    heardof_log::run(
-        &Config { ends: || ENDS.load(Relaxed), ..harness::config()? },
-        Machine { state: Fold::default(), structs },
-        Harness { structs, encoded: vec![] },
-    )?;
+    let config = Config { ends: || ENDS.load(Relaxed), ..harness::config()? };
+    heardof_log::Builder::new(config)
+        .in_memory()
+        .new_cluster()
+        .run(Machine { state: Fold::default(), structs }, Harness { structs, encoded: vec![] })?;
     Ok(())
 }

@@ -109,7 +109,9 @@ async fn serve<C: Command>() -> Result<(), Box<dyn std::error::Error>> {
         peer_addresses: at("votes")?,
         client_addresses: at("log")?,
         ..config
-    });
+    })
+    .in_memory()
+    .new_cluster();
     if has_flag("--stable-log") {
         builder = builder.ordered_by::<StableLog<Batches>>();
     }

@@ -56,6 +56,12 @@ pub enum BackupError {
     /// The destination is a directory, a link, a device, or a file with other content.
     #[error("{0}: it exists and is no backup, so it is not replaced")]
     Occupied(PathBuf),
+    /// The destination is a backup of another cluster, and may be the last copy of its data.
+    #[error(
+        "{0}: it is a backup of another cluster, so it is not replaced. If the cluster was restored \
+         or recovered, move the file aside; otherwise check that the replicas have their data"
+    )]
+    OtherCluster(PathBuf),
     /// The file does not begin as a backup does.
     #[error(
         "{0}: expected a backup, found another kind of file; a compressed backup has to be \
@@ -118,43 +124,73 @@ pub(crate) fn read(
     path: &Path,
     mut state: impl FnMut(&[u8]),
 ) -> Result<(Backup, HeadSplitter), BackupError> {
-    let (mut file, mut line) = (BufReader::new(file), vec![]);
-    let mut at = file
-        .by_ref()
-        .take(MAX_FIRST_LINE_BYTES)
-        .read_until(b'\n', &mut line)
-        .map_err(io_error(path))? as u64;
-    check_first_line(&line, path)?;
-    let mut fill = |bytes: &mut [u8]| match file.read_exact(bytes) {
-        Err(error) if error.kind() == ErrorKind::UnexpectedEof => {
-            Err(BackupError::Truncated(path.into()))
-        }
-        result => result.map_err(io_error(path)),
-    };
-    let (mut head, mut record, mut checksum) = (HeadSplitter::default(), vec![], 0);
-    loop {
-        let (mut length, mut stored) = ([0; 4], [0; 8]);
-        fill(&mut length)?;
-        let length = u32::from_le_bytes(length) as usize;
-        if length > MAX_RECORD_BYTES {
-            return Err(BackupError::Damaged { path: path.into(), at });
-        }
-        record.resize(length, 0);
-        fill(&mut record).and_then(|()| fill(&mut stored))?;
-        checksum = extend_checksum(checksum, &record);
-        if checksum != u64::from_le_bytes(stored) {
-            return Err(BackupError::Damaged { path: path.into(), at });
-        }
-        at += (4 + length + 8) as u64;
-        if length == 0 {
-            break;
-        }
-        head.put(&record, &mut state);
+    let (mut reader, mut head) = (Reader::new(file, path)?, HeadSplitter::default());
+    while let Some(record) = reader.next_record()? {
+        head.put(record, &mut state);
     }
+
+    let Reader { mut file, at, .. } = reader;
     if !file.fill_buf().map_err(io_error(path))?.is_empty() {
         return Err(BackupError::Damaged { path: path.into(), at });
     }
     Ok((Backup::of(&head, path, at)?, head))
+}
+
+/// The cluster of a backup, from its first records.
+fn cluster_in(file: impl Read, path: &Path) -> Result<Option<ClusterId>, BackupError> {
+    let (mut reader, mut head) = (Reader::new(file, path)?, HeadSplitter::default());
+    while !head.is_complete()
+        && let Some(record) = reader.next_record()?
+    {
+        head.put(record, |_| ());
+    }
+    Ok(Backup::of(&head, path, reader.at)?.cluster)
+}
+
+struct Reader<'a, R> {
+    file: BufReader<R>,
+    path: &'a Path,
+    /// The bytes before this position are intact.
+    at: u64,
+    record: Vec<u8>,
+    checksum: u64,
+}
+
+impl<'a, R: Read> Reader<'a, R> {
+    fn new(file: R, path: &'a Path) -> Result<Self, BackupError> {
+        let (mut file, mut line) = (BufReader::new(file), vec![]);
+        let read = file.by_ref().take(MAX_FIRST_LINE_BYTES).read_until(b'\n', &mut line);
+        let at = read.map_err(io_error(path))? as u64;
+        check_first_line(&line, path)?;
+        Ok(Reader { file, path, at, record: vec![], checksum: 0 })
+    }
+
+    /// `None` after the last one.
+    fn next_record(&mut self) -> Result<Option<&[u8]>, BackupError> {
+        let Reader { file, path, at, record, checksum } = self;
+        let mut fill = |bytes: &mut [u8]| match file.read_exact(bytes) {
+            Err(error) if error.kind() == ErrorKind::UnexpectedEof => {
+                Err(BackupError::Truncated(path.to_path_buf()))
+            }
+            result => result.map_err(io_error(path)),
+        };
+
+        let (mut length, mut stored) = ([0; 4], [0; 8]);
+        fill(&mut length)?;
+        let length = u32::from_le_bytes(length) as usize;
+        if length > MAX_RECORD_BYTES {
+            return Err(BackupError::Damaged { path: path.to_path_buf(), at: *at });
+        }
+
+        record.resize(length, 0);
+        fill(record).and_then(|()| fill(&mut stored))?;
+        *checksum = extend_checksum(*checksum, record);
+        if *checksum != u64::from_le_bytes(stored) {
+            return Err(BackupError::Damaged { path: path.to_path_buf(), at: *at });
+        }
+        *at += (4 + length + 8) as u64;
+        Ok((length > 0).then_some(&record[..]))
+    }
 }
 
 fn first_line() -> Vec<u8> {
@@ -224,14 +260,39 @@ impl Writer {
             self.record.extend_from_slice(first);
             bytes = rest;
             if self.record.len() == self.max_record_bytes {
-                self.write_record().map_err(io_error(&self.path))?;
+                self.end_record()?;
             }
         }
         Ok(())
     }
 
-    fn write_record(&mut self) -> io::Result<()> {
+    fn end_record(&mut self) -> Result<(), BackupError> {
+        let had_head = self.head.is_complete();
         self.head.put(&self.record, |_| ());
+        if self.head.is_complete() && !had_head {
+            self.check_destination()?;
+        }
+        self.write_record().map_err(io_error(&self.path))
+    }
+
+    /// Refuses to replace a backup that may be of another cluster.
+    fn check_destination(&self) -> Result<(), BackupError> {
+        let path = &self.path;
+        let file = match self.files.open(path, Mode::Read) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+            file => file.map_err(io_error(path))?,
+        };
+
+        match cluster_in(file, path) {
+            Ok(cluster) if cluster == Backup::of(&self.head, path, 0)?.cluster => Ok(()),
+            Ok(_) => Err(BackupError::OtherCluster(path.clone())),
+            // Nothing can be restored from such a file.
+            Err(BackupError::Truncated(_) | BackupError::Damaged { .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn write_record(&mut self) -> io::Result<()> {
         self.checksum = extend_checksum(self.checksum, &self.record);
         for bytes in [
             &(self.record.len() as u32).to_le_bytes()[..],
@@ -251,9 +312,9 @@ impl Writer {
 
     pub(crate) fn finish(mut self) -> Result<Backup, BackupError> {
         if !self.record.is_empty() {
-            self.write_record().map_err(io_error(&self.path))?;
+            self.end_record()?;
         }
-        self.write_record().map_err(io_error(&self.path))?;
+        self.end_record()?;
         let backup = Backup::of(&self.head, &self.path, self.written)?;
         self.publish().map(|()| backup).map_err(io_error(&self.path))
     }

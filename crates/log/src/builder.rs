@@ -55,11 +55,22 @@ impl Builder {
         Builder { start, ..self }
     }
 
-    /// Confirms that this member has no [data directory](Config::storage), so that acknowledged
-    /// writes are lost if a majority stops. Otherwise such a member warns with the event
-    /// `no_storage`. With a data directory this has no effect.
+    /// Lets this member start without a [data directory](Config::storage). **Acknowledged writes are
+    /// lost if a majority stops.** A member that has voted with a directory exits instead. With a
+    /// data directory this has no effect.
     pub fn in_memory(mut self) -> Builder {
         self.settings.is_in_memory = true;
+        self
+    }
+
+    /// Consents to found a cluster if all members have empty data directories. Without the consent
+    /// of any member they wait, because they may have the wrong directories. The environment
+    /// variable `HEARDOF_NEW_CLUSTER=1` does the same.
+    ///
+    /// **Call it only for the first start**, for example behind a flag. A restart and the
+    /// replacement of a disk need no consent, and neither does a cluster in memory.
+    pub fn new_cluster(mut self) -> Builder {
+        self.settings.is_new_cluster = true;
         self
     }
 
@@ -264,7 +275,8 @@ impl Builder {
     /// content of the backup afterwards.
     ///
     /// # Errors
-    /// If the backup is damaged or of another state machine, or the replica has data already.
+    /// If the backup is damaged or of another state machine, or the replica has data already. Also
+    /// if a majority of the old members still runs, and one of them has this replica's address.
     pub fn restore<S: Replicated>(
         self,
         file: impl AsRef<Path>,
@@ -307,7 +319,8 @@ impl Builder {
         machine: BoxedMachine<'_>,
     ) -> Result<Restored, RestoreError> {
         let env = Environment::os();
-        crate::run::restore(&env, &self.settings, (crate::backup::open(&env, path)?, path), machine)
+        let file = (crate::backup::open(&env, path)?, path);
+        crate::run::restore(&env, &self.settings, file, &crate::run::ask_replicas, machine)
     }
 
     /// Starts the replica of a log that begins with this state, as [`Log::start`] does.
@@ -365,8 +378,8 @@ impl Builder {
     /// interrupted, until this function is called again.
     ///
     /// # Errors
-    /// If the directory has no log of this replica, is in use, or cannot be written. Also those of
-    /// [`recover_with`](Builder::recover_with).
+    /// If the directory has no log of this replica, is in use, or cannot be written, or if a
+    /// majority of the members still runs. Also those of [`recover_with`](Builder::recover_with).
     pub fn recover_machine<S: StateMachine>(
         self,
         copies: Copies,

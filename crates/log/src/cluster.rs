@@ -10,6 +10,7 @@
 //! | `standing` | what a data directory records about its place in the cluster |
 //! | `holders`, `witness` | which directory votes for each member; whether that is an older copy |
 //! | `occupant` | which of several processes with one name is the member |
+//! | `probation` | when a moved, restored or recovered directory may vote |
 //! | `wall_time` | which time the clocks of a majority show |
 //! | `formats` | which formats the cluster writes after an upgrade |
 
@@ -19,6 +20,7 @@ pub(crate) mod formats;
 pub(crate) mod holders;
 pub(crate) mod members;
 pub(crate) mod occupant;
+pub(crate) mod probation;
 pub(crate) mod standing;
 pub(crate) mod wall_time;
 pub(crate) mod witness;

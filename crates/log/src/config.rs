@@ -28,9 +28,8 @@ pub struct Config {
     /// The least time-out of a round, 50 ms by default. Distant replicas use six round trips if that
     /// is more. A leader is replaced when it has been silent for four of these.
     pub timeout: Duration,
-    /// The folder in which this replica keeps log, votes and snapshots. Without one, commands
-    /// survive as long as a majority does not crash, and the replica
-    /// [warns](crate::Builder::in_memory).
+    /// The folder in which this replica keeps log, votes and snapshots. A member starts without one
+    /// only [in memory](crate::Builder::in_memory).
     pub storage: Option<PathBuf>,
     /// The secret that replicas and operators prove to each other; empty for none. It should be long
     /// and random.
@@ -147,15 +146,7 @@ impl Config {
     }
 }
 
-const NO_STORAGE: &str = "no_storage";
 const PANIC_ABORTS: &str = "panic_aborts";
-
-/// The warning for a member that has no data directory, and has not chosen that.
-pub(crate) fn storage_warning() -> Event {
-    let why = "without a data directory, acknowledged writes are lost if a majority stops; set \
-               `Config::storage` (--storage), or choose `Builder::in_memory` (--in-memory)";
-    Event::warn(NO_STORAGE).with("why", why)
-}
 
 /// The warning for a typed state in a build that cannot catch its panics.
 pub(crate) fn abort_warning() -> Option<Event> {

@@ -1,6 +1,7 @@
 //! Why a replica does not start, or stops.
 
 use crate::cluster::formats::{Outdated, Release};
+use crate::cluster::probation::RunningCluster;
 use crate::cluster::{ClusterId, Mismatch};
 use crate::machine::Fault;
 use crate::ordering::segment::{OrderingId, Segment};
@@ -22,6 +23,18 @@ pub(crate) enum ReplicaError {
     Environment(#[from] NetError),
     #[error("configuration: {0}")]
     Config(String),
+    #[error(
+        "a member needs a data directory: set `Config::storage`. To lose all data whenever a \
+         majority stops, call `Builder::in_memory` instead"
+    )]
+    NoStorage,
+    #[error(
+        "this member has voted with a data directory, so it does not vote without one; start it \
+         with that directory, or with an empty one"
+    )]
+    StorageDropped,
+    #[error("{0}")]
+    ClusterRuns(RunningCluster),
     /// The replica through which this one joins or follows does not answer, or its answer is of no
     /// use.
     #[error("{0}: {1}")]

@@ -93,7 +93,8 @@ impl<S: Replicated> std::fmt::Debug for Log<S> {
 impl<S: Replicated> Log<S> {
     /// Starts a replica with the initial state `S::default()`. Completes when the replica takes
     /// part: at once if its folder has its votes, otherwise with a majority of the others, and with
-    /// all of them when the log begins. Dropping the result before that stops the replica.
+    /// all of them when the log begins. The log begins only with
+    /// [consent](crate::Builder::new_cluster). Dropping the result before that stops the replica.
     ///
     /// # Errors
     /// Those of the environment, such as an address in use or a folder of another replica.

@@ -28,6 +28,10 @@ heardof_core::bugs! {
     HolderUnrecorded "holder-unrecorded",
     /// A member goes on from a directory with less than it had confirmed.
     OlderCopyVotes "older-copy-votes",
+    /// Empty data directories found a cluster without consent.
+    FoundsUnasked "founds-unasked",
+    /// A data directory votes at a new address as it did at the old one.
+    MovedVotes "moved-votes",
     /// A witness remembers only the last directory that has run under a name.
     WitnessForgets "witness-forgets",
     /// A caller is taken for the member whose name it uses, although that member answers.

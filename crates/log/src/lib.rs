@@ -48,7 +48,7 @@
 //! let addresses = |port: u16| (port..port + 3).map(|port| ([127, 0, 0, 1], port).into()).collect();
 //! let mut config = Config::new(0, addresses(7100), addresses(7200));
 //! config.storage = Some("data".into());
-//! let log = Log::<Inventory>::open(config).await?;
+//! let log = Log::<Inventory>::open(config).await?; // The first start needs HEARDOF_NEW_CLUSTER=1.
 //! let left = log.propose(Command::Reserve { item: "chair".into(), count: 2 }).await?;
 //! let chairs = log.read(|inventory| inventory.stock.get("chair").copied()).await?;
 //! # Ok(())
@@ -132,6 +132,7 @@ pub use cluster::ClusterId;
 pub use cluster::directory::{Location, identity};
 pub use cluster::formats::{Formats, Release, UnknownRelease};
 pub use cluster::members::{Member, Members};
+pub use cluster::probation::RunningCluster;
 pub use config::{Config, Setup};
 pub use events::{Event, Level};
 pub use handle::{Applied, LocalReplica, Log, MAX_QUEUED, Operation, Stale, Status, Subscription};

@@ -4,7 +4,9 @@
 use crate::events::Event;
 use crate::program_id::ProgramId;
 use crate::remedies::ACCEPT_CHANGED_RESULTS;
+use heardof_net::consent::NEW_CLUSTER;
 use std::fmt;
+use std::path::Path;
 use std::sync::Arc;
 
 /// A wait is reported when it has lasted so many nanoseconds, and again at these intervals.
@@ -14,7 +16,7 @@ const REPORT_INTERVAL: u64 = 60_000_000_000;
 const CONFIRMATION: u64 = 500_000_000;
 
 /// The names of some members.
-type Names = Arc<[String]>;
+pub(crate) type Names = Arc<[String]>;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Obstacle {
@@ -24,6 +26,18 @@ pub(crate) enum Obstacle {
     Certificate,
     /// It has no stored votes, and these members do not answer.
     Start(Names),
+    /// It has no data, and may not found a cluster until this file is created.
+    Consent {
+        file: Arc<Path>,
+        silent: Names,
+    },
+    /// Its directory has moved, and waits for these members or for this file.
+    Moved {
+        missing: Names,
+        file: Arc<Path>,
+    },
+    /// It is restored or recovered, and looks for the cluster that it replaces.
+    OldCluster,
     /// These members do not vote.
     Majority(Names),
     /// These members answer heartbeats, but frames do not pass.
@@ -64,6 +78,9 @@ impl Obstacle {
             Obstacle::Descriptors => "descriptors",
             Obstacle::Certificate => "certificate",
             Obstacle::Start(_) => "start",
+            Obstacle::Consent { .. } => "cluster",
+            Obstacle::Moved { .. } => "moved",
+            Obstacle::OldCluster => "old_cluster",
             Obstacle::Majority(_) => "majority",
             Obstacle::PeerPorts(_) => "peer_ports",
             Obstacle::DuplicateName(_) => "duplicate_name",
@@ -106,6 +123,18 @@ impl fmt::Display for Obstacle {
                 "no answer from {}; the first start of a cluster needs all members, and a member \
                  without data needs a majority of the others",
                 names.join(", ")
+            ),
+            Obstacle::Consent { file, silent } => write_consent(f, file, silent),
+            Obstacle::Moved { missing, file } => write!(
+                f,
+                "this data directory has a new address, so it may be an older copy; start {}. If \
+                 that is impossible, and the member has never run from a later directory, create \
+                 the file {}",
+                missing.join(", "),
+                file.display()
+            ),
+            Obstacle::OldCluster => f.write_str(
+                "this replica is restored or recovered, and checks that the old cluster has stopped",
             ),
             Obstacle::Majority(names) => {
                 write!(f, "no majority votes; missing: {}", names.join(", "))
@@ -176,6 +205,22 @@ impl fmt::Display for Obstacle {
             }
         }
     }
+}
+
+/// Names both ways on, because the replica cannot know which is right.
+fn write_consent(f: &mut fmt::Formatter<'_>, file: &Path, silent: &[String]) -> fmt::Result {
+    let directory = file.parent().unwrap_or(file);
+    write!(f, "{} has no data, and no member with data answers", directory.display())?;
+    if !silent.is_empty() {
+        write!(f, " (no answer from {})", silent.join(", "))?;
+    }
+    write!(
+        f,
+        ". If the cluster has run before, start its members with their data directories: check \
+         the path and the mounts. If this is its first start, start a member once with \
+         --new-cluster, `Builder::new_cluster` or {NEW_CLUSTER}=1, or create the file {}",
+        file.display()
+    )
 }
 
 /// Decides which waits the operator learns of. Short ones are part of every start and failover.

@@ -44,6 +44,7 @@ use crate::activity::Hang;
 use crate::cluster::formats::{FormatReport, Formats, Outdated};
 use crate::cluster::holders::{Claim, Holders};
 use crate::cluster::occupant::{Doubt, Presence};
+use crate::cluster::probation::{RunningCluster, RunningClusters};
 use crate::cluster::witness::{Confirmation, Witness};
 use crate::cluster::{ClusterId, Credentials, Founders, MIN_PROTOCOL};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
@@ -498,6 +499,13 @@ impl Heartbeat {
 
     pub(crate) fn presence(&self) -> Presence {
         Presence { run: Some(self.run), life: self.directory.map(|directory| directory.life) }
+    }
+
+    /// Returns the cluster of the sender if a majority of it is now known to vote.
+    pub(crate) fn add_voters_to(&self, running: &mut RunningClusters) -> Option<RunningCluster> {
+        let members = self.replicas.iter().take(self.epoch.members);
+        let voters = members.filter(|member| member.votes()).map(Progress::name);
+        running.hear(self.credentials.charter()?.id, self.epoch.members, voters)
     }
 
     /// The sender, and what it reports of itself.

@@ -234,6 +234,7 @@ impl<S: InnerMachine> Replica<S> {
     #[inline]
     fn may_vote_in(&self, slot: u64) -> bool {
         self.recovery.participation.includes(slot)
+            && self.recovery.probation.is_none()
             && self.membership.knows_epoch()
             && !self.is_learner()
             && !self.has_failed()

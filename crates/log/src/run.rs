@@ -2,6 +2,7 @@
 
 mod admission;
 mod inspection;
+mod old_cluster;
 mod recovery;
 mod restore;
 mod salvage;
@@ -15,6 +16,7 @@ pub use inspection::Inspection;
 pub(crate) use inspection::inspect;
 #[cfg(test)]
 pub(crate) use inspection::inspect_in;
+pub(crate) use old_cluster::ask_replicas;
 pub use recovery::Copies;
 pub(crate) use recovery::recover;
 #[cfg(any(test, feature = "testing"))]
@@ -95,7 +97,7 @@ pub enum Start {
 /// let addresses = |port: u16| (port..port + 3).map(|port| ([127, 0, 0, 1], port).into()).collect();
 /// let mut setup = Setup::new(0, addresses(7100), addresses(7200));
 /// setup.storage = Some("data".into());
-/// heardof_log::run(&setup, Sum::default(), Lines)?;
+/// heardof_log::run(&setup, Sum::default(), Lines)?; // The first start needs HEARDOF_NEW_CLUSTER=1.
 /// # Ok::<(), heardof_log::NetError>(())
 /// ```
 ///
@@ -168,7 +170,7 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
         config.events.emit(&Event::warn(crate::events::UNPROVED).with("why", why));
     }
     if config.storage.is_none() && !config.is_in_memory && admission.start == Start::Member {
-        config.events.emit(&crate::config::storage_warning());
+        return Err(ReplicaError::NoStorage);
     }
     let report_removal = |error: &ReplicaError| {
         if matches!(error, ReplicaError::Removed) {
@@ -184,7 +186,7 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
         .map_err(ReplicaError::Config)?;
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);
-    let mut directory = admission.directory(config, &parts.0)?;
+    let mut directory = admission.directory(config, &mut parts.0, &members)?;
     exposure::warning(config).inspect(|warning| config.events.emit(warning));
     let mut beginning = Beginning::Start;
     loop {

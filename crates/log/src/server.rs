@@ -26,6 +26,7 @@
 //! | `serving`, `transfer` | serves replicas that are behind; streams a state |
 //! | `reads` | sends and answers the questions of reads |
 //! | `startup` | asks whether an earlier incarnation of a replica without stored votes may have voted |
+//! | `consent`, `probation` | whether empty directories may found a cluster; when a moved or restored one votes |
 //! | `founders` | compares the initial state of a replica without data with that of the cluster |
 //! | `identity` | gives the cluster its identity, and checks the identity and the history of every other replica |
 //! | `membership`, `joining` | which replicas there are, and how this one becomes one of them |
@@ -40,6 +41,7 @@ mod clients;
 mod clocks;
 mod command_versions;
 mod comparison;
+mod consent;
 mod dismissal;
 mod dispatch;
 mod events;
@@ -55,6 +57,7 @@ mod membership;
 mod operations;
 mod peer_table;
 mod peers;
+mod probation;
 mod programs;
 mod protocol;
 mod readiness;
@@ -83,6 +86,7 @@ use clients::waiting::Waiting;
 use clocks::Clocks;
 use command_versions::CommandVersions;
 use comparison::Comparison;
+use consent::Consent;
 use events::Events;
 use formats::Negotiation;
 use founders::FoundingReports;
@@ -93,6 +97,7 @@ use membership::Changes;
 use operations::Operations;
 use peer_table::PeerTable;
 use peers::Peers;
+use probation::Evidence;
 use programs::Programs;
 pub use protocol::{Embedded, Protocol, ReplicaHandle, Requests, Wait, Wake};
 use reads::UnansweredPolls;
@@ -194,6 +199,8 @@ pub(crate) struct Server<S, F: Protocol> {
     // Its place among them.
     /// What they have answered to a replica without stored votes.
     startup: Startup,
+    consent: Consent,
+    evidence: Evidence,
     acceptance: Acceptance,
     founders: FoundingReports,
     joining: Joining,
@@ -268,6 +275,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             formats: Negotiation::new(n, replica.membership.formats(), config.hold),
             changes: Changes::new(&replica, disk.is_some()),
             startup: Startup::new(me.index() as u16, replica.life(), n),
+            consent: Consent::new(env, config),
+            evidence: Evidence::new(env, config),
             founders: FoundingReports::default(),
             programs: Programs::new(replica.machine().program().is_some()),
             timing: Timing::new(config.timeout, me, n, replica.place().1),

@@ -9,6 +9,7 @@ mod deployments;
 mod divergence;
 mod fallback;
 mod formats;
+mod founding;
 mod hangs;
 mod idle;
 mod import;

@@ -1,12 +1,10 @@
 //! Backups of real replicas, and what a restore refuses. `BACKUP_MEGABYTES=200` makes the state
 //! under load larger.
 
-use crate::cluster::{Counters, add, configs, open};
+use crate::cluster::{Counters, add, configs, consenting, open, open_log};
 use crate::members::{folder, with_disks};
 use heardof_log::admin::{Access, Admin};
-use heardof_log::{
-    Backup, BackupError, Builder, Config, Entry, Log, OperationError, RestoreError, State,
-};
+use heardof_log::{Backup, BackupError, Config, Entry, Log, OperationError, RestoreError, State};
 use heardof_test_support::wait_until;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -91,26 +89,27 @@ fn a_backup_under_load_restores_to_a_new_cluster_that_old_members_cannot_join() 
         .into_iter()
         .map(|config| Config { secret: SECRET.into(), ..config })
         .collect();
-    let logs = open(&old);
+    let mut logs = open(&old);
     (0..megabytes).for_each(|k| {
         _ = add(&logs[0], &format!("{k}{}", "x".repeat(1_000_000)), 1).expect("it is executed")
     });
     let backups = back_up_under_load(&logs, &old, &folder);
     let mut clusters = vec![logs[0].status().health.cluster.expect("it has an identity")];
 
-    // The old majority goes on, and calls each restored replica at the address of its lost member.
-    logs[0].close().wait().expect("it ends");
+    // An old member goes on, and calls each restored replica at the address of its lost peer.
+    [0, 2].into_iter().for_each(|k| logs[k].close().wait().expect("it ends"));
+    wait_until("it has no majority", || !logs[1].status().health.is_ready);
     let mut restored: Option<Log<Counters>> = None;
     for (k, (file, acknowledged)) in backups.iter().enumerate() {
         restored.iter().for_each(|log| log.close().wait().expect("it ends"));
         let config = alone(&old[0], &folder.join(format!("restored {k}")));
-        let cluster = Builder::new(config.clone())
+        let cluster = consenting(config.clone())
             .restore(file, Counters::default())
             .expect("it is a backup")
             .cluster;
         assert!(!clusters.contains(&cluster), "each restore has an identity of its own");
         clusters.push(cluster);
-        let log = restored.insert(Log::open(config).wait().expect("it is the only member"));
+        let log = restored.insert(open_log(config).wait().expect("it is the only member"));
         let counts = state(log).counts;
         let found = [0, 1, 2].map(|writer| counts[&format!("writer {writer}")]);
         println!(
@@ -121,6 +120,7 @@ fn a_backup_under_load_restores_to_a_new_cluster_that_old_members_cannot_join() 
         assert_eq!((counts.len(), log.status().health.cluster), (megabytes + 3, Some(cluster)));
     }
     let mut new = vec![restored.expect("there are backups")];
+    logs[2] = open(&old[2..]).remove(0);
     assert_eq!((add(&logs[1], "old", 1), add(&new[0], "new", 1)), (Ok(1), Ok(1)));
 
     let contact = old[0].client_addresses[0].clone();
@@ -140,7 +140,7 @@ fn a_backup_under_load_restores_to_a_new_cluster_that_old_members_cannot_join() 
     }
     println!("two empty replicas have joined");
     new[2].close().wait().expect("it ends");
-    let stopped = Log::<Counters>::open(old[2].clone())
+    let stopped = open_log::<Counters>(old[2].clone())
         .wait()
         .map(|log| add(&log, "old", 1))
         .and_then(|answer| answer);
@@ -173,7 +173,7 @@ fn bad_files_and_used_directories_are_refused_before_anything_changes() {
         (std::fs::read(&file).expect("it is there"), alone(&running[0], &folder.join("new")));
     let refusal = |content: &[u8]| {
         std::fs::write(&bad, content).expect("there is room");
-        Builder::new(config.clone())
+        consenting(config.clone())
             .restore(&bad, Counters::default())
             .expect_err("it is no intact backup")
             .to_string()
@@ -193,10 +193,9 @@ fn bad_files_and_used_directories_are_refused_before_anything_changes() {
     ] {
         assert!(refusal(&content).contains(cause), "{}", refusal(&content));
     }
-    let restore =
-        |config: &Config| Builder::new(config.clone()).restore(&file, Counters::default());
+    let restore = |config: &Config| consenting(config.clone()).restore(&file, Counters::default());
     assert!(matches!(
-        Builder::new(config.clone()).restore(&file, Other(0)),
+        consenting(config.clone()).restore(&file, Other(0)),
         Err(RestoreError::Rejected { .. })
     ));
     assert!(matches!(restore(&running[0]), Err(RestoreError::DirectoryNotEmpty { .. })));

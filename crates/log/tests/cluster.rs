@@ -1,6 +1,6 @@
 //! Three replicas of a small state, in threads of this process.
 
-use heardof_log::{Answers, Config, Entry, Log, State};
+use heardof_log::{Answers, Builder, Config, Entry, Log, Pending, Replicated, State};
 use heardof_net::reserve_addresses;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -56,15 +56,28 @@ pub fn configs(n: usize) -> Vec<Config> {
     (0..n)
         .map(|me| Config {
             timeout: Duration::from_millis(200),
-            // The default would print `no_storage` past the capture of the tests.
+            // The default would print warnings past the capture of the tests.
             on_event: |_| (),
             ..Config::new(me, peers.to_vec(), clients.to_vec())
         })
         .collect()
 }
 
+/// A replica that may found a cluster, also without a data directory.
+pub fn consenting(config: Config) -> Builder {
+    Builder::new(config).in_memory().new_cluster()
+}
+
+pub fn open_with<S: Replicated>(config: Config, state: S) -> Pending<Log<S>> {
+    consenting(config).open(state)
+}
+
+pub fn open_log<S: Replicated + Default>(config: Config) -> Pending<Log<S>> {
+    open_with(config, S::default())
+}
+
 pub fn open(configs: &[Config]) -> Vec<Log<Counters>> {
-    let opening: Vec<_> = configs.iter().cloned().map(Log::open).collect();
+    let opening: Vec<_> = configs.iter().cloned().map(open_log).collect();
     opening.into_iter().map(|log| log.wait().expect("it takes part")).collect()
 }
 

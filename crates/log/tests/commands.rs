@@ -1,6 +1,6 @@
 //! What becomes of commands and reads.
 
-use crate::cluster::{Command, Counters, add, configs, open};
+use crate::cluster::{Command, Counters, add, configs, open, open_log};
 use heardof_log::{Config, Error, Log, MAX_PROPOSAL};
 use std::future::Future;
 use std::pin::pin;
@@ -114,7 +114,7 @@ fn what_is_closed_says_so() {
     let other = (leader + 1) % 3;
     assert_eq!(add(&logs[other], "a", 1), Ok(2));
     let again: Log<Counters> =
-        Log::open(configs[leader].clone()).wait().expect("it takes part again");
+        open_log(configs[leader].clone()).wait().expect("it takes part again");
     assert_eq!(again.read(|state| state.counts["a"]).wait(), Ok(2));
 }
 
@@ -126,7 +126,7 @@ fn a_wrong_configuration_is_told() {
     for (config, expected) in
         [(Config { me: 3, ..config }, "found me = 3"), (short, "found 2 and 3")]
     {
-        let refused = Log::<Counters>::open(config).wait();
+        let refused = open_log::<Counters>(config).wait();
         assert!(
             matches!(&refused, Err(Error::Failed(why)) if why.contains(expected)),
             "{refused:?}"
@@ -138,7 +138,7 @@ fn a_wrong_configuration_is_told() {
 fn a_port_in_use_is_told() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("there is a free port");
     let address = taken.local_addr().expect("it has an address");
-    let refused = Log::<Counters>::open(Config::new(0, vec![address], vec![address])).wait();
+    let refused = open_log::<Counters>(Config::new(0, vec![address], vec![address])).wait();
     assert!(
         matches!(&refused, Err(Error::Failed(why)) if why.contains(&address.to_string())),
         "{refused:?}"

@@ -1,5 +1,6 @@
 //! Other programs on the data of a cluster, and the way back.
 
+use crate::cluster::{consenting, open_log, open_with};
 use crate::members::{folder, with_disks};
 use heardof_log::{Builder, Config, Entry, Error, Log, RequestError, State};
 use heardof_test_support::wait_until;
@@ -62,7 +63,7 @@ struct Events(Arc<Mutex<Vec<&'static str>>>);
 impl Events {
     fn builder(&self, config: &Config) -> Builder {
         let events = self.clone();
-        Builder::new(config.clone()).on_event(move |it| events.0.lock().unwrap().push(it.event))
+        consenting(config.clone()).on_event(move |it| events.0.lock().unwrap().push(it.event))
     }
 
     fn take(&self, name: &str) -> bool {
@@ -71,8 +72,7 @@ impl Events {
 }
 
 fn open_all<S: State>(configs: &[Config], state: &S) -> Vec<Log<S>> {
-    let opening =
-        Vec::from_iter(configs.iter().map(|it| Log::open_with(it.clone(), state.clone())));
+    let opening = Vec::from_iter(configs.iter().map(|it| open_with(it.clone(), state.clone())));
     opening.into_iter().map(|log| log.wait().unwrap()).collect()
 }
 
@@ -142,7 +142,7 @@ fn a_damaged_founding_state_is_refused() {
     *bytes.last_mut().unwrap() ^= 1;
     std::fs::write(path, bytes).unwrap();
 
-    assert_fails(Log::<Account>::open(config).wait(), "the file `founding` is damaged");
+    assert_fails(open_log::<Account>(config).wait(), "the file `founding` is damaged");
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn founders_with_different_states_do_not_begin() {
     for (total, config) in (0..).zip(configs) {
         let sender = sender.clone();
         let state = Account::<GOOD> { total, bonus: 0 };
-        std::thread::spawn(move || sender.send(Log::open_with(config, state).wait()));
+        std::thread::spawn(move || sender.send(open_with(config, state).wait()));
     }
     assert_fails(errors.recv().unwrap(), "has another initial state");
 }
@@ -182,9 +182,9 @@ fn founders_with_different_states_do_not_begin() {
 fn a_replay_with_other_results_needs_the_word_of_the_operator() {
     let config = stopped_cluster("replay-results", 1).remove(0);
     let state = Account::<DOUBLING> { total: 1000, bonus: 0 };
-    assert_fails(Log::open_with(config.clone(), state.clone()).wait(), "give another state");
+    assert_fails(open_with(config.clone(), state.clone()).wait(), "give another state");
     let strict = Account::<STRICT> { total: 1000, bonus: 0 };
-    assert_fails(Log::open_with(config.clone(), strict).wait(), "give another state");
+    assert_fails(open_with(config.clone(), strict).wait(), "give another state");
 
     let events = Events::default();
     let log = events.builder(&config).accept_changed_results().open(state.clone()).wait().unwrap();
@@ -192,14 +192,14 @@ fn a_replay_with_other_results_needs_the_word_of_the_operator() {
     assert!(events.take("results_changed"));
     log.close().wait().unwrap();
 
-    assert_eq!(total(&Log::open_with(config, state).wait().unwrap()), Ok(2016));
+    assert_eq!(total(&open_with(config, state).wait().unwrap()), Ok(2016));
 }
 
 #[test]
 fn allowed_changes_raise_no_alarm_and_hide_none() {
     let config = stopped_cluster("replay-allowed", 1).remove(0);
     let doubling = Extended::<2> { history: vec![], limit: limit(), total: 1000 };
-    assert_fails(Log::open_with(config.clone(), doubling).wait(), "give another state");
+    assert_fails(open_with(config.clone(), doubling).wait(), "give another state");
 
     let events = Events::default();
     let state = Extended::<1> { history: vec![], limit: limit(), total: 1000 };
@@ -242,12 +242,12 @@ fn an_operator_can_vouch_for_a_run_that_has_ended() {
     forget_stop(&config);
     let state = Account::<STRICT> { total: 1000, bonus: 0 };
 
-    let log = Log::open_with(config.clone(), state.clone()).wait().unwrap();
+    let log = open_with(config.clone(), state.clone()).wait().unwrap();
     wait_until("it stops", || matches!(total(&log), Err(Error::Failed(_))));
     let error = total(&log).unwrap_err().to_string();
     let (_, call) = error.split_once("assume_unanswered(").unwrap();
     let index = call.split_once(')').unwrap().0.parse().unwrap();
 
-    let log = Builder::new(config).assume_unanswered(index).open(state).wait().unwrap();
+    let log = consenting(config).assume_unanswered(index).open(state).wait().unwrap();
     assert_eq!(total(&log), Ok(1008));
 }

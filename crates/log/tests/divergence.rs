@@ -1,6 +1,6 @@
 //! A replica whose state differs from that of the others.
 
-use crate::cluster::configs;
+use crate::cluster::{configs, open_log, open_with};
 use crate::members::{folder, with_disks};
 use heardof_log::{Config, Entry, Error, Log, State};
 use heardof_test_support::wait_until;
@@ -35,15 +35,15 @@ fn a_replica_that_differs_ends_until_it_has_an_empty_folder() {
     };
     let configs: Vec<Config> = configs(3).into_iter().map(with_disk).collect();
     let opening = [0, 1, 2]
-        .map(|me| Log::open_with(configs[me].clone(), Sum { total: 0, bias: (me == 0).into() }));
+        .map(|me| open_with(configs[me].clone(), Sum { total: 0, bias: (me == 0).into() }));
     let logs = opening.map(|log| log.wait().expect("it takes part"));
     let differs = |error: Error| matches!(error, Error::Failed(why) if why.contains("differs from that of a majority"));
     wait_until("it answers no more", || {
         logs[1].propose(1).wait().is_ok() && logs[0].read(|_| ()).wait().is_err_and(differs)
     });
-    assert!(Log::<Sum>::open(configs[0].clone()).wait().is_err_and(differs), "nor after a restart");
+    assert!(open_log::<Sum>(configs[0].clone()).wait().is_err_and(differs), "nor after a restart");
     std::fs::remove_dir_all(folder.join("0")).expect("it was there");
-    let again: Log<Sum> = Log::open(configs[0].clone()).wait().expect("it takes part again");
+    let again: Log<Sum> = open_log(configs[0].clone()).wait().expect("it takes part again");
     wait_until("its state is the same", || {
         again.propose(1).wait().is_ok() && again.status().health.verified.is_some()
     });
@@ -75,7 +75,7 @@ fn replicas_that_all_differ_serve_nothing_until_a_recovery() {
     let with_period = |config: Config| Config { compare_every, ..config };
     let configs = Vec::from_iter(with_disks(3, &folder).into_iter().map(with_period));
     let open = || {
-        let opening = [0, 1, 2].map(|me| Log::<Lottery>::open(configs[me].clone()));
+        let opening = [0, 1, 2].map(|me| open_log::<Lottery>(configs[me].clone()));
         opening.map(|log| log.wait().expect("it takes part"))
     };
     let is_refused = |error: Error| {
@@ -109,6 +109,6 @@ fn replicas_that_all_differ_serve_nothing_until_a_recovery() {
     assert_closed(open());
 
     Log::recover(&configs[0], Lottery::default()).expect("it has the log");
-    let alone = Log::<Lottery>::open(configs[0].clone()).wait().expect("it takes part");
+    let alone = open_log::<Lottery>(configs[0].clone()).wait().expect("it takes part");
     assert_eq!(alone.read(|state| state.winners.len()).wait(), Ok(50));
 }

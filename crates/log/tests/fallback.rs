@@ -1,11 +1,11 @@
 //! Real replicas whose algorithm stalls, halts or panics after a few entries.
 
-use crate::cluster::{Command, Counters, add, configs};
+use crate::cluster::{Command, Counters, add, configs, consenting};
 use crate::members::{folder, with_disks};
 use brittle::{Brittle, Flaw};
 use heardof_algorithms::StableLog;
 use heardof_log::admin::{Access, Admin};
-use heardof_log::{Batches, Builder, Config, Log, OperationError, Ordering};
+use heardof_log::{Batches, Config, Log, OperationError, Ordering};
 use heardof_test_support::wait_until;
 use std::time::Duration;
 
@@ -100,7 +100,7 @@ fn impatient(mut configs: Vec<Config>) -> Vec<Config> {
 
 fn open(configs: &[Config], ordering: &Ordering) -> Vec<Log<Counters>> {
     let builder = |config: &Config| {
-        Builder::new(config.clone()).ordering(ordering.clone()).allow_unproved(true)
+        consenting(config.clone()).ordering(ordering.clone()).allow_unproved(true)
     };
     let opening: Vec<_> = configs.iter().map(|of| builder(of).open(Counters::default())).collect();
     opening.into_iter().map(|log| log.wait().unwrap()).collect()
@@ -224,7 +224,7 @@ fn a_recovery_keeps_what_a_failed_algorithm_has_committed_at_any_member() {
         close(logs);
 
         let copies = heardof_log::Copies::new(configs.iter().filter_map(|of| of.storage.clone()));
-        let builder = Builder::new(configs[2].clone()).ordering(ordering);
+        let builder = consenting(configs[2].clone()).ordering(ordering);
         builder.recover_with(copies, Counters::default()).unwrap();
         let logs = open(&configs[2..], &Ordering::slots());
         // The command without an answer may have been committed.

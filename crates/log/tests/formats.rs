@@ -1,7 +1,7 @@
 //! Final formats, and the setting that holds those of an earlier release. The simulation and
 //! `testing/upgrade` have the directories and the members of such releases.
 
-use crate::cluster::{Counters, add};
+use crate::cluster::{Counters, add, consenting};
 use crate::members::{folder, with_disks};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Builder, Config, Formats, Log, Pending, Release, Start};
@@ -15,7 +15,7 @@ fn start(
     hold: Option<Release>,
 ) -> (Pending<Log<Counters>>, Receiver<String>) {
     let (sender, events) = channel();
-    let builder = Builder::new(config.clone()).start(start).on_event(move |event| {
+    let builder = consenting(config.clone()).start(start).on_event(move |event| {
         if event.event.starts_with("formats_") || event.event == "hold_ignored" {
             _ = sender.send(event.event.to_string());
         }

@@ -1,8 +1,8 @@
 //! Replicas that hang in a command or a read, and the way past a command that none can finish.
 
-use crate::cluster::configs;
+use crate::cluster::{configs, consenting, open_log};
 use crate::members::{folder, with_disks};
-use heardof_log::{Answers, Builder, Config, Copies, Entry, Error, Event, Hang, Log, RequestError};
+use heardof_log::{Answers, Config, Copies, Entry, Error, Event, Hang, Log, RequestError};
 use heardof_log::{Embedded, Protocol, ReplicaHandle, Requests, StateMachine};
 use heardof_log::{RequestId, State, is_read_abandoned};
 use heardof_test_support::{deliberate_delay, wait_until};
@@ -50,7 +50,7 @@ fn close_gate(gate: usize) -> MutexGuard<'static, ()> {
 
 fn open(config: &Config) -> (Log<Numbers>, Receiver<Event>) {
     let (sender, events) = channel();
-    let builder = Builder::new(config.clone()).on_event(move |event| {
+    let builder = consenting(config.clone()).on_event(move |event| {
         if event.event.starts_with("hang") {
             _ = sender.send(event.clone());
         }
@@ -150,7 +150,7 @@ fn copy(config: &Config) -> PathBuf {
 #[ignore = "slow"]
 fn a_recovery_skips_a_command_that_no_replica_can_finish() {
     let members = with_disks(3, &folder("hang-skipped"));
-    let opening: Vec<_> = members.iter().cloned().map(Log::<Numbers>::open).collect();
+    let opening: Vec<_> = members.iter().cloned().map(open_log::<Numbers>).collect();
     let logs: Vec<_> = opening.into_iter().map(|log| log.wait().unwrap()).collect();
     logs[0].propose(Command::Push(1)).wait().unwrap();
     logs[2].close().wait().unwrap();
@@ -165,11 +165,11 @@ fn a_recovery_skips_a_command_that_no_replica_can_finish() {
     let ended: Vec<_> = closing.into_iter().map(|closing| closing.wait().is_ok()).collect();
 
     let copies: Vec<_> = members.iter().map(copy).collect();
-    let inspect = |copy| Builder::new(members[0].clone()).inspect(copy).unwrap().unfinished;
+    let inspect = |copy| consenting(members[0].clone()).inspect(copy).unwrap().unfinished;
     assert!(copies.iter().map(inspect).eq(ended.iter().map(|ended| (!ended).then_some(index))));
 
     let recover = |copies: Copies, own: &Config| {
-        let result = Builder::new(own.clone()).recover_with(copies, Numbers::default());
+        let result = consenting(own.clone()).recover_with(copies, Numbers::default());
         result.map_err(|error| error.to_string())
     };
     let own = Config { storage: Some(copies[2].clone()), ..members[2].clone() };
@@ -244,7 +244,7 @@ impl Protocol for Submitter {
 fn a_bare_machine_logs_the_slot_and_skips_nothing() {
     static STOPS: AtomicBool = AtomicBool::new(false);
     let (sender, events) = channel();
-    let builder = Builder::new(with_disks(1, &folder("hang-bare")).remove(0))
+    let builder = consenting(with_disks(1, &folder("hang-bare")).remove(0))
         .stop_when(|| STOPS.load(SeqCst))
         .on_event(move |event| _ = sender.send(event.to_string()));
 

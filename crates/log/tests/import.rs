@@ -1,12 +1,12 @@
 //! A log that begins with the commands of another system.
 
-use crate::cluster::{Command, Counters, add, open};
+use crate::cluster::{Command, Counters, add, consenting, open};
 use crate::members::{folder, with_disks};
-use heardof_log::{Builder, Config, Log, RestoreError};
+use heardof_log::{Config, Log, RestoreError};
 
 fn import(config: &Config, last: Result<Command, &str>) -> Result<u64, RestoreError> {
     let commands = [Ok(Command::Add("a".into(), 5)), last];
-    Builder::new(config.clone()).import(Counters::default(), commands)
+    consenting(config.clone()).import(Counters::default(), commands)
 }
 
 fn take(amount: u64) -> Command {

@@ -1,6 +1,6 @@
 //! A replica votes and leads while its state is busy with a clone or a command.
 
-use crate::cluster::configs;
+use crate::cluster::{configs, open_log, open_with};
 use heardof_log::{Entry, Error, Log, Pending, State};
 use heardof_test_support::{deliberate_delay, wait_until};
 use serde::{Deserialize, Serialize};
@@ -73,7 +73,7 @@ fn writes_go_on_during<T>(
 ) -> T {
     let open = |config| {
         let state = Heavy::default();
-        (Arc::clone(&state.gates), Log::open_with(config, state))
+        (Arc::clone(&state.gates), open_with(config, state))
     };
     let opening = Vec::from_iter(configs(3).into_iter().map(open));
     let mut members =
@@ -115,7 +115,7 @@ fn the_leader_stays_during_the_clone_for_a_read() {
 fn the_clone_for_a_read_is_no_hang() {
     let state = Heavy::default();
     let gates = Arc::clone(&state.gates);
-    let log = Log::open_with(configs(1).remove(0), state).wait().unwrap();
+    let log = open_with(configs(1).remove(0), state).wait().unwrap();
     // After this read, the replica has made the clones that it needs for its start.
     log.read(|_| ()).wait().unwrap();
 
@@ -136,7 +136,7 @@ fn the_leader_stays_during_a_slow_command() {
 
 #[test]
 fn a_large_state_is_rebuilt_after_a_panic() {
-    let log = Log::<Heavy>::open(configs(1).remove(0)).wait().unwrap();
+    let log = open_log::<Heavy>(configs(1).remove(0)).wait().unwrap();
     let answers = log.propose_all([Command::Add, Command::Panic, Command::Add]);
     let answers = Vec::from_iter(answers.into_iter().map(|answer| answer.wait()));
 

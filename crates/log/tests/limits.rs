@@ -1,6 +1,6 @@
 //! What a replica holds, and gives back: memory, its data directory, its claim to be ready.
 
-use crate::cluster::{Command, Counters, add, configs, open};
+use crate::cluster::{Command, Counters, add, configs, open, open_log};
 use crate::members::{folder, with_disks};
 use heardof_log::{Error, Log, MAX_QUEUED};
 use heardof_test_support::wait_until;
@@ -31,15 +31,15 @@ fn proposals_wait_for_a_log_that_makes_progress_and_are_refused_by_one_that_does
 #[test]
 fn giving_up_on_open_frees_the_data_directory_and_the_ports() {
     let configs = with_disks(2, &folder("abandoned-requests"));
-    let abandoned = Log::<Counters>::open(configs[0].clone());
+    let abandoned = open_log::<Counters>(configs[0].clone());
     let is_listening =
         || std::net::TcpStream::connect(configs[0].peer_addresses[0].to_string()).is_ok();
     wait_until("it waits for the other one", is_listening);
     drop(abandoned);
     wait_until("it ends", || !is_listening());
-    let _other = Log::<Counters>::open(configs[1].clone());
+    let _other = open_log::<Counters>(configs[1].clone());
     wait_until("it opens again", || {
-        Log::open(configs[0].clone()).wait().is_ok_and(|log| add(&log, "a", 1) == Ok(1))
+        open_log(configs[0].clone()).wait().is_ok_and(|log| add(&log, "a", 1) == Ok(1))
     });
 }
 

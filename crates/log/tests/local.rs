@@ -3,11 +3,11 @@
 #[path = "../examples/harness/drive.rs"]
 mod drive;
 
-use crate::cluster::{Command, Counters, add, configs};
+use crate::cluster::{Command, Counters, add, configs, consenting};
 use crate::members::{folder, with_disks};
 use drive::drive;
 use heardof_log::admin::{Access, Admin};
-use heardof_log::{Builder, Config, Error, LocalReplica, Log, MAX_QUEUED, Pending, SharedThread};
+use heardof_log::{Config, Error, LocalReplica, Log, MAX_QUEUED, Pending, SharedThread};
 use heardof_test_support::wait_until;
 use std::io::ErrorKind;
 use std::os::fd::AsFd;
@@ -17,9 +17,7 @@ use tokio::net::unix::pipe::Receiver;
 use tokio::task::{LocalSet, spawn_blocking, spawn_local};
 
 fn open_local(config: &Config) -> (LocalReplica, Pending<Log<Counters>>) {
-    Builder::new(config.clone())
-        .open_local(Counters::default())
-        .expect("the configuration is valid")
+    consenting(config.clone()).open_local(Counters::default()).expect("the configuration is valid")
 }
 
 fn increment(log: &Log<Counters>) -> Pending<u64> {
@@ -115,7 +113,7 @@ fn a_local_replica_that_cannot_run_says_why() {
     let config = configs(1).remove(0);
     let shared =
         Config { thread: Some(SharedThread::new().expect("there are threads")), ..config.clone() };
-    let error = Builder::new(shared)
+    let error = consenting(shared)
         .open_local(Counters::default())
         .expect_err("it cannot be on two threads");
     assert!(error.to_string().contains("Config::thread"), "{error}");

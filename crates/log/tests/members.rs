@@ -1,6 +1,6 @@
 //! Replicas that come, go, and come back with what they have on their disks.
 
-use crate::cluster::{Command, Counters, add, configs, open};
+use crate::cluster::{Command, Counters, add, configs, open, open_log};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Config, Log, Role};
 use heardof_test_support::wait_until;
@@ -45,7 +45,7 @@ fn a_replica_that_is_far_behind_gets_the_state() {
         (0..72).map(|_| logs[1].propose(Command::Text("x".repeat(1 << 20)))).collect();
     texts.into_iter().for_each(|text| _ = text.wait().expect("it is executed"));
     add(&logs[1], "a", 5).expect("it is executed");
-    let again: Log<Counters> = Log::open(configs[2].clone()).wait().expect("it takes part again");
+    let again: Log<Counters> = open_log(configs[2].clone()).wait().expect("it takes part again");
     let state = |log: &Log<Counters>| log.read(Clone::clone).wait().expect("it answers");
     assert_eq!(state(&again), state(&logs[0]));
     assert_eq!(state(&again).text, 72 << 20);
@@ -169,7 +169,7 @@ fn a_new_cluster_takes_over_the_address_of_a_dead_member_of_another() {
         config.peer_addresses[2] = old_configs[2].peer_addresses[2].clone();
         config.client_addresses[2] = old_configs[2].client_addresses[2].clone();
     }
-    let heir = Log::<Counters>::open(new_configs[2].clone());
+    let heir = open_log::<Counters>(new_configs[2].clone());
     wait_until("the old cluster has called it", || {
         add(&old[0], "calls", 1).is_ok()
             && old[0].status().health.replicas[2].role == Role::Starting

@@ -1,7 +1,7 @@
 //! Events, metrics and callbacks.
 
-use crate::cluster::{Command, Counters, add, configs, open};
-use heardof_log::{Builder, Config, Error, Log, MAX_PROPOSAL, RequestError};
+use crate::cluster::{Command, Counters, add, configs, consenting, open};
+use heardof_log::{Config, Error, Log, MAX_PROPOSAL, RequestError};
 use heardof_test_support::{deliberate_delay, wait_until};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, mpsc};
@@ -19,7 +19,7 @@ fn closures_tracing_and_metrics_see_a_replica() {
     let mut config = configs(1).remove(0);
     config.names = vec![Some("traced".into())];
     let is_stopped = stops.clone();
-    let builder = Builder::new(config)
+    let builder = consenting(config)
         .on_event(move |event| _ = events.send(event.event))
         .stop_when(move || is_stopped.load(Relaxed));
     let log = builder.open(Counters::default()).wait().expect("it takes part");

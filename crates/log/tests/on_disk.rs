@@ -1,8 +1,8 @@
 //! States on disk with real threads and connections. The simulation covers their errors.
 
-use crate::cluster::configs;
+use crate::cluster::{configs, consenting, open_with};
 use crate::members::folder;
-use heardof_log::{Answers, Builder, Commit, Config, DiskSnapshot, DiskState, Entry, Error, Log};
+use heardof_log::{Answers, Commit, Config, DiskSnapshot, DiskState, Entry, Error, Log};
 use heardof_log::{OnDisk, Pending, Start, StorageError};
 use heardof_test_support::{deliberate_delay, wait_until};
 use std::collections::BTreeMap;
@@ -99,7 +99,7 @@ fn members(name: &str, count: usize) -> Vec<(Config, Arc<Device>)> {
 fn open<const VERSION: u16>(
     (config, device): &(Config, Arc<Device>),
 ) -> Pending<Log<OnDisk<Store<VERSION>>>> {
-    Log::open_with(config.clone(), OnDisk::new(Store(device.clone())))
+    open_with(config.clone(), OnDisk::new(Store(device.clone())))
 }
 
 /// Executes a command, drops the journals, and stops.
@@ -161,9 +161,7 @@ fn a_receiver_whose_disk_hangs_blocks_no_other() -> Fallible {
     let _source = open::<1>(&member).wait()?;
     let follow = |device: &Arc<Device>| {
         let start = Start::Learner(member.0.client_addresses[0].clone());
-        Builder::new(configs(1).remove(0))
-            .start(start)
-            .open(OnDisk::new(Store::<1>(device.clone())))
+        consenting(configs(1).remove(0)).start(start).open(OnDisk::new(Store::<1>(device.clone())))
     };
 
     let hanging = Arc::<Device>::default();

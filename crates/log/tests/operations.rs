@@ -1,9 +1,9 @@
 //! Operating real replicas through handles and through `Admin`.
 
-use crate::cluster::{Counters, add, configs, open};
+use crate::cluster::{Counters, add, configs, consenting, open};
 use crate::members::{folder, with_disks};
 use heardof_log::admin::{Access, Admin};
-use heardof_log::{Address, Builder, Config, Log, OperationError, Progress};
+use heardof_log::{Address, Config, Log, OperationError, Progress};
 use heardof_test_support::wait_until;
 use std::path::Path;
 
@@ -67,7 +67,7 @@ fn replicas_without_disks_and_certificates_name_what_they_lack() {
 fn a_replica_listens_at_other_addresses_than_it_advertises() {
     let (advertised, listen) = (configs(1).remove(0), configs(1).remove(0));
     let (peers, clients) = (listen.peer_addresses[0].clone(), listen.client_addresses[0].clone());
-    let builder = Builder::new(advertised.clone()).listen_for_peers(peers.clone());
+    let builder = consenting(advertised.clone()).listen_for_peers(peers.clone());
     let shared: Address = format!("{clients}/orders").parse().expect("an address");
     let refusal = builder
         .clone()
@@ -166,7 +166,7 @@ fn a_replica_with_an_expired_certificate_is_not_ready_until_it_is_renewed() {
     // This certificate ends with the present second, so it may expire before it is checked.
     wait_until("it is issued", || issue(0));
     let (sender, events) = std::sync::mpsc::channel();
-    let builder = Builder::new(config).on_event(move |it| _ = sender.send(it.event));
+    let builder = consenting(config).on_event(move |it| _ = sender.send(it.event));
     let log = builder.open(Counters::default()).wait().expect("it opens");
     wait_until("it warns", || events.try_iter().any(|event| event == "certificates_expire"));
     let reason = || log.status().health.waits_for().unwrap_or_default();

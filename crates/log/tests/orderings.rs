@@ -1,6 +1,6 @@
 //! Real replicas with an algorithm in the place of the slots, and the algorithms that they refuse.
 
-use crate::cluster::{Command, Counters, add, configs};
+use crate::cluster::{Command, Counters, add, configs, consenting};
 use crate::members::{folder, with_disks};
 use heardof_algorithms::StableLog;
 use heardof_core::assumptions::{Guarantee, Kind};
@@ -100,7 +100,7 @@ fn sequencer(variant: Variant) -> Ordering {
 
 fn open(configs: &[Config], set: impl Fn(Builder) -> Builder) -> Result<Vec<Log<Counters>>, Error> {
     let start = |config: &Config| {
-        set(Builder::new(config.clone()).allow_unproved(true)).open(Counters::default())
+        set(consenting(config.clone()).allow_unproved(true)).open(Counters::default())
     };
     let opening: Vec<_> = configs.iter().map(start).collect();
     opening.into_iter().map(|log| log.wait()).collect()
@@ -262,7 +262,7 @@ fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
     }
 
     // With the directories of all members it is known that neither request was acknowledged.
-    let builder = Builder::new(configs[1].clone()).ordering(sequencer(STALLING));
+    let builder = consenting(configs[1].clone()).ordering(sequencer(STALLING));
     let own = configs[1].storage.as_ref().unwrap();
     let inspection = builder.inspect(own).unwrap();
     assert!(inspection.has_ordering && inspection.open_requests > Some(1), "{inspection}");
@@ -271,7 +271,7 @@ fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
     assert_eq!(Some(kept), inspection.committed);
 
     let recover =
-        |ordering| Builder::new(configs[0].clone()).ordering(ordering).recover(Counters::default());
+        |ordering| consenting(configs[0].clone()).ordering(ordering).recover(Counters::default());
     let message = recover(sequencer(STALLING)).unwrap_err().to_string();
     assert!(message.contains("Ordering::with_log"), "{message}");
 

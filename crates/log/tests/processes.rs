@@ -4,11 +4,11 @@
 //! A member is this test program again. It reads `INDEX KEY AMOUNT` from its input, where 0 is a read,
 //! and prints `answer INDEX SUM ORDERING MEMBERS TAKES_PART`.
 
-use crate::cluster::{Counters, add, configs};
+use crate::cluster::{Counters, add, configs, consenting};
 use crate::members::folder;
 use heardof_algorithms::{Raft, StableLog};
 use heardof_linear::{Object, Operation, broken};
-use heardof_log::{Address, Batches, Builder, Config, Log, Start};
+use heardof_log::{Address, Batches, Config, Log, Start};
 use heardof_test_support::wait_until;
 use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
@@ -50,7 +50,7 @@ fn serve(arguments: &str) {
         ..Config::parse(id.parse().unwrap(), peers, clients).unwrap()
     };
     let start = contact.parse().map_or(Start::Member, Start::Join);
-    let builder = Builder::new(config).start(start).segment_bytes(8000);
+    let builder = consenting(config).start(start).segment_bytes(8000);
     let builder = match ordering {
         "raft" => builder.ordered_by::<Raft<Batches>>(),
         "stable_log" => builder.ordered_by::<StableLog<Batches>>(),

@@ -1,8 +1,8 @@
 //! What an application gets with its own Cargo profile, and with the default settings.
 
-use crate::cluster::configs;
+use crate::cluster::{configs, consenting, open_log, open_with};
 use crate::members::{folder, with_disks};
-use heardof_log::{Address, Builder, Config, Copies, Entry, Error, Formats, Log, State};
+use heardof_log::{Address, Config, Copies, Entry, Error, Formats, State};
 use heardof_test_support::wait_until;
 use serde::{Deserialize, Serialize};
 use std::process::Command;
@@ -33,7 +33,7 @@ fn serve_aborting(arguments: &str) {
     let words = Vec::from_iter(arguments.split_whitespace());
     let config =
         Config { storage: Some("0".into()), ..Config::parse(0, words[0], words[1]).unwrap() };
-    let log = Log::<Sum<true>>::open(config).wait().unwrap();
+    let log = open_log::<Sum<true>>(config).wait().unwrap();
     for answer in log.propose_all(words[2..].iter().map(|amount| amount.parse().unwrap())) {
         answer.wait().unwrap();
     }
@@ -72,7 +72,7 @@ fn a_recovery_skips_a_command_that_has_aborted() {
     let alone = with_disks(1, &folder("abort-skipped"));
     assert_eq!(["100", "200"].map(|amounts| life(&alone, amounts)), [Some(100), None]);
 
-    let builder = Builder::new(alone[0].clone());
+    let builder = consenting(alone[0].clone());
     let index = builder.inspect(alone[0].storage.as_ref().unwrap()).unwrap().unfinished.unwrap();
     builder.recover_with(Copies::default().skip_command(index), Sum::<false>(0)).unwrap();
     assert_eq!(life(&alone, "1"), Some(101));
@@ -82,7 +82,7 @@ fn a_recovery_skips_a_command_that_has_aborted() {
 #[ignore = "slow"]
 fn an_abort_does_not_void_what_another_replica_has_acknowledged() {
     let members = with_disks(3, &folder("abort-minority"));
-    let opening = [0, 1, 2].map(|me| Log::<Sum<false>>::open(members[me].clone()));
+    let opening = [0, 1, 2].map(|me| open_log::<Sum<false>>(members[me].clone()));
     let logs = opening.map(|log| log.wait().unwrap());
     assert_eq!(logs[0].propose(100).wait(), Ok(100));
     logs[0].close().wait().unwrap();
@@ -90,7 +90,7 @@ fn an_abort_does_not_void_what_another_replica_has_acknowledged() {
 
     // It aborts, and then stops at the verdict.
     assert_eq!([life(&members, ""), life(&members, "")], [None; 2]);
-    let repaired = Log::<Sum<false>>::open(members[0].clone()).wait().unwrap();
+    let repaired = open_log::<Sum<false>>(members[0].clone()).wait().unwrap();
     assert_eq!([&repaired, &logs[1]].map(|log| log.read(|sum| sum.0).wait().unwrap()), [44; 2]);
 }
 
@@ -98,7 +98,7 @@ fn an_abort_does_not_void_what_another_replica_has_acknowledged() {
 #[ignore = "slow"]
 fn a_member_vouches_for_its_aborted_run() {
     let members = with_disks(3, &folder("abort-vouched"));
-    let opening = [0, 1, 2].map(|me| Log::<Sum<true>>::open(members[me].clone()));
+    let opening = [0, 1, 2].map(|me| open_log::<Sum<true>>(members[me].clone()));
     let logs = opening.map(|log| log.wait().unwrap());
     wait_until("all are known", || logs[0].status().health.formats() == Formats::Final);
     assert_eq!(logs[0].propose(100).wait(), Ok(100));
@@ -111,7 +111,7 @@ fn a_member_vouches_for_its_aborted_run() {
 #[test]
 fn a_caught_panic_leaves_no_record() {
     let config = with_disks(1, &folder("abort-caught")).remove(0);
-    let log = Log::open_with(config.clone(), Sum::<true>(100)).wait().unwrap();
+    let log = open_with(config.clone(), Sum::<true>(100)).wait().unwrap();
     assert!(log.propose(200).wait().is_err_and(|error| !error.is_transient()));
 
     let directory = config.storage.unwrap();
@@ -123,9 +123,9 @@ fn a_caught_panic_leaves_no_record() {
 fn members_that_differ_in_overflow_checks_follow_the_reference_or_stop() {
     let members = configs(3);
     let (sender, events) = channel();
-    let builder = Builder::new(members[2].clone()).on_event(move |it| _ = sender.send(it.event));
+    let builder = consenting(members[2].clone()).on_event(move |it| _ = sender.send(it.event));
     let checked = builder.open(Sum::<true>(100));
-    let opening = [0, 1].map(|me| Log::open_with(members[me].clone(), Sum::<false>(100)));
+    let opening = [0, 1].map(|me| open_with(members[me].clone(), Sum::<false>(100)));
     let wrapping = opening.map(|log| log.wait().unwrap());
     let checked = checked.wait().unwrap();
     wait_until("there is a reference", || events.try_iter().any(|event| event == "reference"));
@@ -137,17 +137,4 @@ fn members_that_differ_in_overflow_checks_follow_the_reference_or_stop() {
         error.to_string().contains("panics here, but another replica has executed it")
     });
     assert_eq!(wrapping[1].read(|sum| sum.0).wait(), Ok(44));
-}
-
-#[test]
-fn a_member_without_a_disk_warns_unless_that_was_chosen() {
-    let warns = |builder: Builder| {
-        let (sender, events) = channel();
-        let builder = builder.on_event(move |event| _ = sender.send(event.event));
-        builder.open(Sum::<true>(0)).wait().unwrap().close().wait().unwrap();
-        events.try_iter().any(|event| event == "no_storage")
-    };
-    assert!(warns(Builder::new(configs(1).remove(0))));
-    assert!(!warns(Builder::new(configs(1).remove(0)).in_memory()));
-    assert!(!warns(Builder::new(with_disks(1, &folder("durable")).remove(0))));
 }

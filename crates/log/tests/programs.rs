@@ -1,6 +1,6 @@
 //! Members with different programs, and commands that end the process.
 
-use crate::cluster::configs;
+use crate::cluster::{configs, consenting, open_log};
 use crate::members::{folder, with_disks};
 use heardof_log::{Answers, Builder, Config, Entry, Error, Formats, Log, State};
 use heardof_test_support::{wait_for, wait_until};
@@ -52,7 +52,7 @@ impl Events {
         let open = |config: &Config| {
             let events = self.clone();
             let note = move |it: &_| *events.0.lock().unwrap() += &format!("{it}\n");
-            adjust(Builder::new(config.clone()).on_event(note)).open(S::default())
+            adjust(consenting(config.clone()).on_event(note)).open(S::default())
         };
         let opening = Vec::from_iter(configs.iter().map(open));
         let logs = Vec::from_iter(opening.into_iter().map(|log| log.wait().unwrap()));
@@ -135,7 +135,7 @@ fn a_program_with_other_answers_shows_nothing_and_goes_on_voting() {
 
     // A restart does not make it forget that.
     canary.close().wait().unwrap();
-    let error = match Log::<Sum<STRICT>>::open(configs[2].clone()).wait() {
+    let error = match open_log::<Sum<STRICT>>(configs[2].clone()).wait() {
         Ok(again) => wait_for("it stops", || again.read(|_| ()).wait().err()),
         Err(error) => error,
     };
@@ -239,7 +239,7 @@ fn a_replay_is_compared_with_the_answers_before_a_kill() {
     let (configs, old) = cluster::<true>("programs-answers", 1);
     kill(&old[0], &configs[0]);
 
-    let error = Log::<Sum<STRICT>>::open(configs[0].clone()).wait().unwrap_err();
+    let error = open_log::<Sum<STRICT>>(configs[0].clone()).wait().unwrap_err();
     assert!(error.to_string().contains("other answers"), "{error}");
 
     let events = Events::default();
@@ -309,7 +309,7 @@ fn live(directory: &Path) {
     config.storage = Some(directory.join("a"));
 
     let is_new = !directory.join("a").exists();
-    let log = Log::<Sum<OLD>>::open(config).wait();
+    let log = open_log::<Sum<OLD>>(config).wait();
     let total = log.and_then(|log| {
         if is_new {
             wait_until("it is final", || log.status().health.formats() == Formats::Final);

@@ -1,6 +1,6 @@
 //! Real replicas compare their orderings with proof records.
 
-use crate::cluster::{Counters, add, configs};
+use crate::cluster::{Counters, add, configs, consenting};
 use crate::members::{folder, with_disks};
 use heardof_algorithms::{Raft, StableLog};
 use heardof_log::{Batches, Builder, Config, Error, Log, Ordering, UnprovedCause};
@@ -28,7 +28,7 @@ fn open(
     set: impl FnOnce(Builder) -> Builder,
 ) -> Result<(Log<Counters>, bool), Error> {
     let (sender, events) = mpsc::channel();
-    let builder = Builder::new(config.clone()).on_event(move |event| _ = sender.send(event.event));
+    let builder = consenting(config.clone()).on_event(move |event| _ = sender.send(event.event));
     let log = set(builder).open(Counters::default()).wait()?;
     Ok((log, events.try_iter().any(|event| event == "unproved")))
 }

@@ -1,7 +1,7 @@
 //! Stale reads, and reads on a snapshot.
 
-use crate::cluster::{Counters, add, configs, open};
-use heardof_log::{Builder, Error};
+use crate::cluster::{Counters, add, configs, consenting, open};
+use heardof_log::Error;
 
 fn count(counters: &Counters) -> Option<u64> {
     counters.counts.get("a").copied()
@@ -9,7 +9,7 @@ fn count(counters: &Counters) -> Option<u64> {
 
 #[test]
 fn a_stale_read_needs_no_majority_and_has_the_index_of_its_last_command() {
-    let open = |config| Builder::new(config).keep_entries(1 << 20).open(Counters::default());
+    let open = |config| consenting(config).keep_entries(1 << 20).open(Counters::default());
     let opening = Vec::from_iter(configs(2).into_iter().map(open));
     let logs = Vec::from_iter(opening.into_iter().map(|log| log.wait().expect("it takes part")));
     let mut entries = logs[0].subscribe(0);

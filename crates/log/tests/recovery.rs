@@ -1,6 +1,6 @@
 //! Inspections and recoveries of real data directories, and what they refuse.
 
-use crate::cluster::{Counters, add, open};
+use crate::cluster::{Counters, add, consenting, open};
 use crate::members::{folder, with_disks};
 use heardof_algorithms::StableLog;
 use heardof_log::{Batches, Builder, Config, Copies, Error, Log};
@@ -49,7 +49,7 @@ fn recover(builder: Builder, copies: &[&Path]) -> Result<u64, Error> {
 #[ignore = "slow"]
 fn a_member_that_is_behind_keeps_what_the_others_have_committed() {
     let configs = with_disks(3, &folder("recover-behind"));
-    let builder = |id: usize| Builder::new(configs[id].clone()).ordered_by::<StableLog<Batches>>();
+    let builder = |id: usize| consenting(configs[id].clone()).ordered_by::<StableLog<Batches>>();
     let logs = [0, 1, 2].map(|id| builder(id).open(Counters::default()));
     let logs = logs.map(|log| log.wait().unwrap());
     wait_until("the log switches", || logs[0].status().health.ordering() == "stable_log");
@@ -72,7 +72,7 @@ fn a_member_that_is_behind_keeps_what_the_others_have_committed() {
     assert_eq!(ahead.ordering_fingerprint, health.ordering_fingerprint());
     assert!(ahead.has_ordering && ahead.committed > behind.committed, "{behind}\n{ahead}");
 
-    let lacking = Builder::new(configs[0].clone());
+    let lacking = consenting(configs[0].clone());
     let unknown = lacking.inspect(all[1]).unwrap();
     assert_eq!((unknown.has_ordering, unknown.committed), (false, None));
     assert!(recover(lacking, &all).unwrap_err().to_string().contains("this program lacks"));
@@ -112,11 +112,11 @@ fn other_clusters_and_histories_are_refused_before_anything_changes() {
         ("empty", "found no journal"),
         ("missing", "missing: "),
     ] {
-        let error = recover(Builder::new(own.clone()), &[&folder.join(name)]).expect_err(name);
+        let error = recover(consenting(own.clone()), &[&folder.join(name)]).expect_err(name);
         assert!(error.to_string().contains(expected), "{name}: {error}");
     }
     assert!(files(directory(&own)) == before, "a refused recovery changes the directory");
 
-    recover(Builder::new(elsewhere("old")), &[directory(&own)]).unwrap();
+    recover(consenting(elsewhere("old")), &[directory(&own)]).unwrap();
     assert_eq!(add_alone(&elsewhere("old"), 0, false), 3);
 }

@@ -1,8 +1,8 @@
 //! The pages on events and metrics have an entry for exactly what a replica can report. An entry is
 //! a row of a table, such as ``| `disk_full` | its meaning | its remedy |``.
 
-use crate::cluster::Counters;
-use heardof_log::{Config, Log};
+use crate::cluster::{Counters, open_log};
+use heardof_log::Config;
 use heardof_net::{Cluster, make_certificates, reserve_addresses};
 use heardof_test_support::wait_until;
 use std::collections::BTreeSet;
@@ -108,7 +108,7 @@ fn every_metric_has_its_meaning_and_remedy() {
     make_certificates(&Cluster::read(&file).expect("it is valid")).expect("it is writable");
 
     let config = Config::from_cluster_file(&file, 0, directory.path().join("data"));
-    let log = Log::<Counters>::open(config.expect("it is valid")).wait().expect("it takes part");
+    let log = open_log::<Counters>(config.expect("it is valid")).wait().expect("it takes part");
     wait_until("it is ready", || log.status().health.is_ready);
     wait_until("it has its certificate", || {
         log.metrics().get("certificate_expiry_seconds").is_some()

@@ -1,7 +1,7 @@
 //! Deadlines, and request ids.
 
-use crate::cluster::{Command, Counters, add, configs, open};
-use heardof_log::{Answers, Builder, Entry, Error, Formats, Log, RequestError, RequestId, State};
+use crate::cluster::{Command, Counters, add, configs, consenting, open, open_log};
+use heardof_log::{Answers, Entry, Error, Formats, Log, RequestError, RequestId, State};
 use heardof_test_support::{deliberate_delay, wait_until};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -52,8 +52,7 @@ fn a_retry_gets_the_first_answer_at_any_replica() {
 #[test]
 fn the_proposer_s_limit_on_keys_applies_at_all_replicas() {
     let limits = configs(2).into_iter().zip([2, 3]);
-    let open =
-        |(config, keys)| Builder::new(config).max_request_keys(keys).open(Counters::default());
+    let open = |(config, keys)| consenting(config).max_request_keys(keys).open(Counters::default());
     let opening = Vec::from_iter(limits.map(open));
     let logs = Vec::from_iter(opening.into_iter().map(|log| log.wait().expect("it takes part")));
     wait_until("the formats are final", || {
@@ -138,12 +137,12 @@ fn idle_time_uses_up_a_key_and_downtime_does_not() {
     };
     let outlast = || deliberate_delay(Duration::from_millis(2500));
 
-    let log = Log::open(config.clone()).wait().expect("it takes part");
+    let log = open_log(config.clone()).wait().expect("it takes part");
     assert_eq!(submit_both(&log), [Ok(1), Ok(2)]);
     log.close().wait().expect("it ends");
     outlast();
 
-    let log = Log::open(config).wait().expect("it takes part");
+    let log = open_log(config).wait().expect("it takes part");
     assert_eq!(submit_both(&log), [Ok(1), Ok(2)]);
     outlast();
     assert_eq!(submit_both(&log), [Ok(3), Ok(2)]);
@@ -152,8 +151,8 @@ fn idle_time_uses_up_a_key_and_downtime_does_not() {
 #[test]
 fn ids_expire_and_stop_a_program_that_keeps_no_answers() {
     let (configs, id) = (configs(3), RequestId::new("a", 0));
-    let keeping = [0, 1].map(|k| Log::<Sum<true>>::open(configs[k].clone()));
-    let other = Log::<Sum<false>>::open(configs[2].clone()).wait().expect("it takes part");
+    let keeping = [0, 1].map(|k| open_log::<Sum<true>>(configs[k].clone()));
+    let other = open_log::<Sum<false>>(configs[2].clone()).wait().expect("it takes part");
     let keeping = keeping.map(|log| log.wait().expect("it takes part"));
     assert!(
         matches!(other.submit_once(&id, ()).wait(), Err(RequestError::NotExecuted(Error::Refused(why))) if why.to_string().contains("ANSWERS"))

@@ -1,10 +1,10 @@
 //! The whole service over TLS, from a cluster file, with an algorithm as its ordering.
 
-use crate::cluster::{Command, Counters, add};
+use crate::cluster::{Command, Counters, add, consenting};
 use crate::members::folder;
 use heardof_algorithms::StableLog;
 use heardof_log::admin::Admin;
-use heardof_log::{Batches, Builder, Config, Log, Pending, RequestId, Start};
+use heardof_log::{Batches, Config, Log, Pending, RequestId, Start};
 use heardof_net::{Cluster, make_certificates, reserve_addresses};
 use heardof_test_support::wait_until;
 use std::path::Path;
@@ -23,7 +23,7 @@ fn secured(folder: &Path) -> [Config; 3] {
 }
 
 fn start(config: &Config, start: Start) -> Pending<Log<Counters>> {
-    let builder = Builder::new(config.clone()).ordered_by::<StableLog<Batches>>().segment_bytes(1);
+    let builder = consenting(config.clone()).ordered_by::<StableLog<Batches>>().segment_bytes(1);
     builder.keep_entries(1 << 20).start(start).open(Counters::default())
 }
 
@@ -64,7 +64,7 @@ fn request_ids_subscriptions_health_and_backups_work_across_seals() {
     logs[2].close().wait().unwrap();
 
     (0..3).for_each(|id| std::fs::remove_dir_all(folder.join(id.to_string())).unwrap());
-    Builder::new(configs[1].alone()).restore(&backup, Counters::default()).unwrap();
+    consenting(configs[1].alone()).restore(&backup, Counters::default()).unwrap();
     let restored = start(&configs[1], Start::Member).wait().unwrap();
     await_algorithm(&restored);
     let joined = start(&configs[0], Start::Join(contact)).wait().unwrap();

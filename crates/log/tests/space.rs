@@ -1,8 +1,7 @@
 //! The space that a data directory takes.
 
-use crate::cluster::{Command, Counters, add, open};
+use crate::cluster::{Command, Counters, add, consenting, open};
 use crate::members::{folder, with_disks};
-use heardof_log::Builder;
 use heardof_test_support::wait_until;
 use std::path::Path;
 
@@ -51,7 +50,7 @@ fn a_busy_log_soon_has_large_journals() {
 #[test]
 fn a_log_can_begin_with_a_large_journal() {
     let folder = folder("space-large");
-    let builder = Builder::new(with_disks(1, &folder).remove(0)).large_journals();
+    let builder = consenting(with_disks(1, &folder).remove(0)).large_journals();
     let log = builder.open(Counters::default()).wait().expect("it takes part");
     assert_eq!(Vec::from_iter(lengths(&folder.join("0"), "journal.")), [32 * MB]);
     log.close().wait().expect("it ends");

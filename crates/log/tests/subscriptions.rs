@@ -1,14 +1,14 @@
 //! Subscriptions to the applied commands.
 
-use crate::cluster::{Command, Counters, add, configs, open};
+use crate::cluster::{Command, Counters, add, configs, consenting, open};
 use crate::members::{folder, with_disks};
-use heardof_log::{Builder, Config, Error, Log, RequestId, SubscriptionError};
+use heardof_log::{Config, Error, Log, RequestId, SubscriptionError};
 use heardof_test_support::wait_until;
 
 fn keeping(configs: &[Config], bytes: usize) -> Vec<Log<Counters>> {
     let opening: Vec<_> = configs
         .iter()
-        .map(|config| Builder::new(config.clone()).keep_entries(bytes).open(Counters::default()))
+        .map(|config| consenting(config.clone()).keep_entries(bytes).open(Counters::default()))
         .collect();
     opening.into_iter().map(|log| log.wait().expect("it takes part")).collect()
 }
@@ -96,7 +96,7 @@ fn a_subscriber_that_is_up_to_date_resumes_after_a_snapshot_and_a_restart() {
         }
         log.close().wait().expect("it ends");
     }
-    Builder::new(configs[0].clone())
+    consenting(configs[0].clone())
         .keep_entries(1 << 20)
         .recover(Counters::default())
         .expect("it has a log");

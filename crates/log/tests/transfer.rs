@@ -3,9 +3,9 @@
 //! `STATE_MB=1000 WRITTEN_MB=500 RETAINED_MB=64 cargo test --release -p heardof-log --test all --
 //! --ignored --nocapture transfer::a_joiner_gets` has the default settings.
 
-use crate::cluster::configs;
+use crate::cluster::{configs, consenting};
 use crate::members::folder;
-use heardof_log::{Builder, Commit, Config, DiskSnapshot, DiskState, Entry, Log, OnDisk, Pending};
+use heardof_log::{Commit, Config, DiskSnapshot, DiskState, Entry, Log, OnDisk, Pending};
 use heardof_log::{Start, StorageError};
 use heardof_test_support::{deliberate_delay, wait_until};
 use serde::{Deserialize, Serialize};
@@ -151,7 +151,7 @@ fn join_under_load(name: &str, delay: Duration) -> Fallible<Vec<String>> {
         let storage = Some(folder.join(&label));
         let store = Store { scene: scene.clone(), delay, committed: Content::default(), bytes: 0 };
         let scene = scene.clone();
-        Builder::new(Config { storage, ..config })
+        consenting(Config { storage, ..config })
             .retain_log(retained as usize)
             .transfer_share(share)
             .on_event(move |it| {

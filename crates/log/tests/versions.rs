@@ -1,6 +1,6 @@
 //! Replicas of programs that understand different versions of the commands.
 
-use crate::cluster::configs;
+use crate::cluster::{configs, open_log};
 use heardof_log::{Config, Entry, Error, Event, Log, Pending, State};
 use heardof_test_support::{wait_for, wait_until};
 use serde::{Deserialize, Serialize};
@@ -33,7 +33,7 @@ fn stored(name: &str, n: usize) -> Vec<Config> {
 }
 
 fn open<const V: u16>(configs: &[Config]) -> Result<Vec<Log<Sum<V>>>, Error> {
-    Vec::from_iter(configs.iter().cloned().map(Log::open)).into_iter().map(Pending::wait).collect()
+    Vec::from_iter(configs.iter().cloned().map(open_log)).into_iter().map(Pending::wait).collect()
 }
 
 fn close<const V: u16>(logs: &[Log<Sum<V>>]) -> Result<(), Error> {
@@ -120,10 +120,10 @@ fn a_new_cluster_begins_with_the_version_of_its_program() -> Result<(), Error> {
 #[test]
 fn an_old_program_ends_rather_than_guess() {
     let configs = configs(3);
-    let old = Log::<Sum<1>>::open(configs[0].clone());
+    let old = open_log::<Sum<1>>(configs[0].clone());
     let new: Vec<Pending<Log<Sum<2>>>> = configs[1..]
         .iter()
-        .map(|config| Log::open(Config { propose_as: Some(1), ..config.clone() }))
+        .map(|config| open_log(Config { propose_as: Some(1), ..config.clone() }))
         .collect();
     let old = old.wait().expect("it takes part");
     let new: Vec<Log<Sum<2>>> =
@@ -132,7 +132,7 @@ fn an_old_program_ends_rather_than_guess() {
     assert_eq!(new[0].propose(1).wait(), Ok((1, 1)));
     assert_eq!(old.propose(1).wait(), Ok((2, 1)));
     new[0].close().wait().expect("it ends");
-    let newest: Log<Sum<2>> = Log::open(Config { propose_as: Some(2), ..configs[1].clone() })
+    let newest: Log<Sum<2>> = open_log(Config { propose_as: Some(2), ..configs[1].clone() })
         .wait()
         .expect("it takes part again");
     assert_eq!(newest.propose(1).wait(), Ok((3, 2)));
@@ -153,13 +153,13 @@ fn a_rolling_upgrade_loses_nothing_and_is_reported() {
         |event: &Event| _ = IS_REPORTED.fetch_or(event.event == "other_version", Ordering::Relaxed);
     let configs = configs(3);
     let old = [0, 1, 2]
-        .map(|me| Log::<Sum<1>>::open(configs[me].clone()))
+        .map(|me| open_log::<Sum<1>>(configs[me].clone()))
         .map(|log| log.wait().expect("it takes part"));
     let mut new: Vec<Log<Sum<2>>> = vec![];
     for (step, propose_as) in [1, 1, 1, 2, 2, 2].into_iter().enumerate() {
         old.get(step).map_or_else(|| new[step - 3].close(), Log::close).wait().expect("it ends");
         new.push(
-            Log::open(Config {
+            open_log(Config {
                 propose_as: Some(propose_as),
                 on_event,
                 ..configs[step % 3].clone()

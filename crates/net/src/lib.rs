@@ -18,6 +18,7 @@ mod certificates;
 pub mod clients;
 mod clock;
 pub mod cluster;
+pub mod consent;
 mod descriptors;
 mod digest;
 mod disk;

@@ -269,6 +269,8 @@ pub struct Extensions {
     pub recording: Option<(PathBuf, Header)>,
     /// See [`Node::check_amnesia`]. A log that was truncated is then refused, too.
     pub checks_amnesia: bool,
+    /// See [`Node::withhold_consent`].
+    pub lacks_consent: bool,
     /// The opposite of [`Config::passes_on`].
     pub withholds_outputs: bool,
     /// With a clone of these, the service can [reload](Certificates::reload) the certificates of
@@ -599,6 +601,9 @@ impl<'a> Setup<'a> {
         }
         if extensions.is_guarded {
             node.guard(incarnation());
+        }
+        if extensions.lacks_consent {
+            node.withhold_consent();
         }
         if self.packs_bodies() {
             node.pack_bodies(crate::sha256);

@@ -4,6 +4,9 @@
 //! A process without durable state starts only when every peer has confirmed that it never heard
 //! this process in a round. If f peers may lie, it cannot wait for the last f, and believes only
 //! f + 1 witnesses. A process that is admitted by mistake counts as a faulty one.
+//!
+//! If all processes have the wrong directories, none has heard another. So a first start may also
+//! need consent: that of the operator, or of f + 1 peers that have begun.
 
 use heardof_core::{Pid, Set};
 
@@ -20,6 +23,7 @@ pub(crate) struct Admission {
     /// For each process, whether this one may have heard it in a round. A guarded node asks its
     /// roster instead, which survives a restart.
     pub(crate) heard: Vec<bool>,
+    pub(crate) awaits_consent: bool,
 }
 
 impl Admission {
@@ -30,11 +34,12 @@ impl Admission {
             witnesses: Set::new(),
             faulty,
             heard: vec![false; n],
+            awaits_consent: false,
         }
     }
 
     pub(crate) fn is_granted(&self) -> bool {
-        self.missing.is_empty() && self.witness().is_none()
+        self.missing.is_empty() && self.witness().is_none() && !self.awaits_consent
     }
 
     /// A peer that has heard an earlier incarnation, if enough say so.
@@ -59,5 +64,6 @@ impl Admission {
     pub(crate) fn recovered(&mut self) {
         self.missing.clear();
         self.heard.fill(true);
+        self.awaits_consent = false;
     }
 }

@@ -317,7 +317,8 @@ struct Written {
 }
 
 impl Directory {
-    fn log_path(&self, process: Pid) -> PathBuf {
+    /// The log file of a process.
+    pub fn log_path(&self, process: Pid) -> PathBuf {
         self.path.join(format!("{process}.log"))
     }
 

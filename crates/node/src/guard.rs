@@ -179,6 +179,11 @@ impl Guard {
         self.peers[q.index()].incarnation.number
     }
 
+    /// Whether a correct peer has been admitted. Only such a peer reports that it can vote.
+    pub(crate) fn have_peers_begun(&self) -> bool {
+        self.those(&Peer::is_responsive).len() > self.faulty
+    }
+
     pub(crate) fn may_have_heard(&self, q: Pid) -> bool {
         self.roster.life(q) != Life::Unheard
     }

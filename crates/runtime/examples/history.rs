@@ -42,7 +42,9 @@ fn cluster(directory: Option<PathBuf>, count: u64) -> Result<Vec<Log>, Box<dyn E
     let addresses = heardof_net::reserve_addresses(3)?.leak();
     let start = |id| {
         let builder =
-            Log::builder(Cluster::local("history", TransportKind::Tcp, addresses.clone()), id);
+            Log::builder(Cluster::local("history", TransportKind::Tcp, addresses.clone()), id)
+                .in_memory()
+                .new_cluster();
         directory.iter().fold(builder, |builder, directory| builder.storage(directory)).start(())
     };
     let logs =

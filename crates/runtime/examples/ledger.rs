@@ -6,7 +6,7 @@
 //! ```
 //!
 //! For example, `ledger member cluster.toml 0 data/0 1000`. The chapter "A Byzantine ledger" of the
-//! book has the cluster file.
+//! book has the cluster file. The first start needs `HEARDOF_NEW_CLUSTER=1`.
 
 use heardof_algorithms::Tendermint;
 use heardof_runtime::{

@@ -47,7 +47,9 @@ fn cluster(n: usize, round_timeout: Duration) -> Result<Cluster> {
 }
 
 fn start<P: Described<Input = ()>>(cluster: &Cluster, directory: &Path) -> Result<Vec<Runtime<P>>> {
-    let start = |id| Runtime::builder(cluster.clone(), id).storage(directory).on_event(|_| ());
+    let start = |id| {
+        Runtime::builder(cluster.clone(), id).storage(directory).new_cluster().on_event(|_| ())
+    };
     all((0..cluster.n()).map(|id| start(id).start(())).collect())
 }
 
@@ -89,7 +91,13 @@ fn log(directory: &Path) -> Result<Subject> {
     for id in 0..3 {
         let mut config = Config::parse(id, &addresses[..3].join(","), &addresses[3..].join(","))?;
         config.storage = Some(directory.join(id.to_string()));
-        opening.push(Builder::new(config).on_event(|_| ()).open(Register::default()));
+        opening.push(
+            Builder::new(config)
+                .in_memory()
+                .new_cluster()
+                .on_event(|_| ())
+                .open(Register::default()),
+        );
     }
 
     let replicas = all(opening)?;

@@ -62,7 +62,7 @@ fn serve<C: Command>() -> Result<(), Box<dyn std::error::Error>> {
     let mut cluster = Cluster::local("peers", TransportKind::Tcp, addresses);
     cluster.round_timeout = harness::timer(cluster.round_timeout);
 
-    let builder = Log::<C>::builder(cluster, config.me);
+    let builder = Log::<C>::builder(cluster, config.me).in_memory().new_cluster();
     let log = config
         .storage
         .into_iter()

@@ -44,6 +44,8 @@ pub struct Builder<P> {
     cluster: Cluster,
     id: usize,
     storage: Option<PathBuf>,
+    is_in_memory: bool,
+    is_new_cluster: bool,
     recording: Option<PathBuf>,
     queue_limit: usize,
     rotates: bool,
@@ -73,6 +75,8 @@ impl<P: Described> Runtime<P> {
             cluster,
             id,
             storage: None,
+            is_in_memory: false,
+            is_new_cluster: heardof_net::consent::is_in_environment(),
             recording: None,
             queue_limit: MAX_QUEUED,
             rotates: true,
@@ -118,10 +122,27 @@ fn pen(cluster: &Cluster, me: Pid, extensions: &Extensions) -> Result<Pen, Strin
 }
 
 impl<P: Described> Builder<P> {
-    /// Keeps the durable state in this directory, so that the process can restart. Without one, its
-    /// peers refuse it after a restart.
+    /// Keeps the durable state in this directory, so that the process can restart. A process starts
+    /// without one only [in memory](Builder::in_memory).
     pub fn storage(self, directory: impl Into<PathBuf>) -> Self {
         Builder { storage: Some(directory.into()), ..self }
+    }
+
+    /// Lets the process start without a [directory](Builder::storage). Its peers refuse it after a
+    /// restart, and **all decisions are lost if all processes stop**. With a directory this has no
+    /// effect.
+    pub fn in_memory(self) -> Self {
+        Builder { is_in_memory: true, ..self }
+    }
+
+    /// Consents to found a cluster if all processes have empty directories. Otherwise they wait,
+    /// because they may have the wrong directories. The environment variable `HEARDOF_NEW_CLUSTER=1`
+    /// does the same. The consent of one process suffices; if f may lie, that of f + 1.
+    ///
+    /// **Call it only for the first start**, for example behind a flag. A restart needs no consent,
+    /// and neither does a cluster in memory.
+    pub fn new_cluster(self) -> Self {
+        Builder { is_new_cluster: true, ..self }
     }
 
     /// Records the rounds of a long-lived algorithm in this file, for `replay`. It must be set from
@@ -228,7 +249,8 @@ impl<P: Described> Builder<P> {
     /// restart.
     ///
     /// Completes when the process has recovered its state. The first start completes only when all
-    /// processes are up, because each has to confirm that this one has not lost an earlier state.
+    /// processes are up, because each has to confirm that this one has not lost an earlier state. It
+    /// also needs [consent](Builder::new_cluster).
     ///
     /// # Errors
     /// [`Error::Failed`] with the cause, such as an address in use, the directory of another
@@ -345,6 +367,12 @@ impl<P: Described> Builder<P> {
 
     fn check(&self, mode: &str) -> Result<Checked, Error> {
         let (cluster, algorithm) = (&self.cluster, describe::<P>().map_err(failed)?);
+        if self.storage.is_none() && !self.is_in_memory {
+            return Err(failed(
+                "a process needs a directory for its state: call `Builder::storage`. To lose all \
+                 decisions whenever all processes stop, call `Builder::in_memory` instead",
+            ));
+        }
         if cluster.transport == TransportKind::Udp {
             return Err(failed(
                 cluster.problem(
@@ -383,6 +411,7 @@ impl<P: Described> Builder<P> {
 
         let mut extensions = Extensions::default();
         extensions.checks_amnesia = true;
+        extensions.lacks_consent = self.storage.is_some() && !self.is_new_cluster;
         extensions.is_guarded = true;
         extensions.packs_bodies = true;
         extensions.behaviour = self.storage.is_some().then(|| in_mode(behaviour(&typed)));
@@ -414,12 +443,14 @@ impl<P: Described> Builder<P> {
     {
         let Builder { cluster, storage, queue_limit, on_event, .. } = self;
         let Checked { typed, limits, options, extensions, unchecked, unproved, .. } = checked;
+        let directory = storage.clone().map(|path| std::path::absolute(&path).unwrap_or(path));
         let options = ServeOptions { storage, seed, ..options };
 
         let inbox = Arc::new(Inbox::new(queue_limit));
         let runtime = Runtime::new(inbox.clone(), feed, limits, DEFAULT_TIMEOUT);
         let (sender, pending) = channel();
         let mut worker = Worker::new(work, inbox, extensions, on_event);
+        worker.directory = directory;
         worker.unchecked = unchecked;
         worker.unproved = unproved;
         worker.typed = Some(typed);

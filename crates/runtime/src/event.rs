@@ -3,6 +3,7 @@
 use heardof_core::Pid;
 use heardof_core::assumptions::Assumption;
 use heardof_net::Refused;
+use heardof_net::consent::NEW_CLUSTER;
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
 use heardof_node::{Alarm, Notice, Unproved};
 use std::fmt;
@@ -14,6 +15,9 @@ use std::path::PathBuf;
 pub enum Event {
     /// The process starts for the first time, and these peers have not answered yet.
     WaitingFor(Vec<Pid>),
+    /// This directory has no state, and the process lacks the [consent](crate::Builder::new_cluster)
+    /// to found a cluster.
+    WaitingForCluster(PathBuf),
     /// It refuses a peer. Reported once for each peer and reason.
     Refused(Refused),
     /// The algorithm has sent a message of this many bytes, which is above the limit. It counts as
@@ -79,6 +83,13 @@ impl fmt::Display for Event {
                     peers.join(", ")
                 )
             }
+            Event::WaitingForCluster(directory) => write!(
+                f,
+                "starting: {} has no state, and no peer has begun. If the cluster has run before, \
+                 start its processes with their directories: check the path and the mounts. If this \
+                 is its first start, start them once with `Builder::new_cluster` or {NEW_CLUSTER}=1",
+                directory.display()
+            ),
             Event::Unchecked(assumption) => {
                 write!(f, "not guaranteed: the proof assumes {assumption}, and nothing checks that")
             }

@@ -11,7 +11,7 @@
 //! # let data = std::env::temp_dir().join(format!("heardof-{}", heardof_net::random_seed()));
 //! let cluster = Cluster::local("demo", TransportKind::Tcp, addresses);
 //! let builder = Runtime::<StableLog<Batch<String>>>::builder(cluster, 0);
-//! let log = builder.storage(&data).start(()).wait()?;
+//! let log = builder.storage(&data).new_cluster().start(()).wait()?; // Only at the first start.
 //! let index = log.submit("hello".to_string()).wait()?;
 //! assert_eq!(log.commands().wait()?, (index, "hello".to_string()));
 //! # log.close().wait()?;

@@ -88,6 +88,8 @@ pub(crate) struct Worker<W, J> {
     inbox: Arc<Inbox<J>>,
     extensions: Extensions,
     pub(crate) starter: Option<Box<dyn Starter>>,
+    /// The absolute path of the storage, for the operator.
+    pub(crate) directory: Option<std::path::PathBuf>,
     /// The assumptions that are reported with the start.
     pub(crate) unchecked: Vec<Assumption>,
     /// Reported when the node begins, and in its health.
@@ -122,6 +124,7 @@ impl<W, J> Worker<W, J> {
             inbox,
             extensions,
             starter,
+            directory: None,
             unchecked: vec![],
             unproved: None,
             typed: None,
@@ -186,7 +189,7 @@ impl<W, J> Worker<W, J> {
     where
         W: Work<P>,
     {
-        if node.unconfirmed_peers().is_empty() {
+        if node.unconfirmed_peers().is_empty() && !node.awaits_consent() {
             self.publish_health(node);
             self.unchecked.drain(..).for_each(|each| (self.on_event)(&Event::Unchecked(each)));
             self.starter.take().into_iter().for_each(|starter| starter.complete(Ok(())));
@@ -194,7 +197,12 @@ impl<W, J> Worker<W, J> {
             return Err(Error::Closed);
         } else if now >= self.reports_at {
             self.reports_at = now + WAITING_REPORTS.1;
-            (self.on_event)(&Event::WaitingFor(node.unconfirmed_peers().to_vec()));
+            if !node.unconfirmed_peers().is_empty() {
+                (self.on_event)(&Event::WaitingFor(node.unconfirmed_peers().to_vec()));
+            }
+            if let Some(directory) = self.directory.clone().filter(|_| node.awaits_consent()) {
+                (self.on_event)(&Event::WaitingForCluster(directory));
+            }
         }
         Ok(())
     }

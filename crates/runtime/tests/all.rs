@@ -8,6 +8,7 @@ mod byzantine;
 mod calls;
 mod carry_over;
 mod decisions;
+mod founding;
 mod instances;
 mod ledger;
 mod log;

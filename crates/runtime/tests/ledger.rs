@@ -89,6 +89,7 @@ impl Process {
     fn spawn(role: String) -> Process {
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.args([TEST, "--exact", "--ignored", "--nocapture"]).env(ROLE, &role);
+        command.env("HEARDOF_NEW_CLUSTER", "1");
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let output = BufReader::new(child.stdout.take().unwrap());
         Process { role, child, output }

@@ -1,4 +1,5 @@
 # Three replicas on one machine, to try them: podman compose -f crates/store/deploy/compose.yaml up --build
+# Then found the cluster, once: podman compose -f crates/store/deploy/compose.yaml exec replica0 touch /data/new-cluster
 # Clients use any of the ports 6380, 6381 and 6382 of this machine. Replicas are known by their addresses, so these are fixed.
 # The service `secrets` creates a password and certificates at the first start. A client gets what it needs with
 #   podman compose -f crates/store/deploy/compose.yaml exec replica0 cat /secrets/password     (and /secrets/ca.pem)

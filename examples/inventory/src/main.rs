@@ -6,6 +6,8 @@
 //! curl -X POST 127.0.0.1:8000/chair/add/5
 //! curl 127.0.0.1:8001/chair
 //! ```
+//!
+//! Set `HEARDOF_NEW_CLUSTER=1` for the first start of the cluster, and for no later one.
 
 mod state;
 

@@ -6,6 +6,8 @@
 //! curl -X PUT -d world 127.0.0.1:8000/hello
 //! curl 127.0.0.1:8001/hello
 //! ```
+//!
+//! Set `HEARDOF_NEW_CLUSTER=1` for the first start of the cluster, and for no later one.
 
 mod earlier;
 mod http;

@@ -9,6 +9,8 @@
 //! curl 127.0.0.1:8002/changes/0
 //! ```
 //!
+//! Set `HEARDOF_NEW_CLUSTER=1` for the first start of the cluster, and for no later one.
+//!
 //! A further server joins with its own addresses alone, and the client address of a member as the
 //! last argument.
 

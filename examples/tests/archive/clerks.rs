@@ -41,7 +41,7 @@ fn a_proof_record_of_0_1_6_is_accepted_only_with_its_surroundings() {
     let record = fs::read_to_string(sample.join("notice.proof")).unwrap();
     let start = |record: &str| {
         let builder = Runtime::<Notice>::builder(cluster(&["Clerk"]), 0).storage(sample.join("a"));
-        builder.on_event(|_| ()).proof(record).start(())
+        builder.new_cluster().on_event(|_| ()).proof(record).start(())
     };
 
     let service = wait(start(&record));

@@ -2,7 +2,7 @@
 
 use super::{Database, apply, apply_unstamped, commit, dump, open, run, stamped};
 use crate::http::PATIENCE;
-use heardof_log::{Config, DiskState, Log, OnDisk};
+use heardof_log::{Builder, Config, DiskState, OnDisk};
 use rusqlite::ffi::SQLITE_INTERRUPT;
 use std::time::Duration;
 
@@ -103,7 +103,12 @@ fn a_log_outlives_endless_reads_and_commands() {
     let addresses = heardof_net::reserve_addresses(2).unwrap().leak();
     let mut config = Config::new(0, vec![addresses[0]], vec![addresses[1]]);
     config.storage = Some(directory.path().join("log"));
-    let log = Log::open_with(config, OnDisk::new(database)).timeout(PATIENCE).wait().unwrap();
+    let log = Builder::new(config)
+        .new_cluster()
+        .open(OnDisk::new(database))
+        .timeout(PATIENCE)
+        .wait()
+        .unwrap();
     let propose = |script: &str| log.propose(script.into()).timeout(PATIENCE).wait().unwrap();
 
     for script in [ENDLESS, "forever SELECT 1"] {

@@ -176,6 +176,7 @@ fn compare_replicas(seed: u64, commands: usize) {
         Command::new(std::env::current_exe().unwrap())
             .args(["killed_replicas_equal_plain_sqlite", "--ignored", "--nocapture"])
             .env(REPLICA, format!("{id} {} {}", addresses[..3].join(","), addresses[3..].join(",")))
+            .env("HEARDOF_NEW_CLUSTER", "1")
             .current_dir(&directory)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

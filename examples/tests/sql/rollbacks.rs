@@ -3,7 +3,7 @@
 use crate::database::Rusqlite;
 use crate::http::PATIENCE;
 use heardof_log::sqlite::{Rejection, Sqlite, Tables};
-use heardof_log::{Config, Entry, Log, OnDisk};
+use heardof_log::{Builder, Config, Entry, OnDisk};
 use rusqlite::Connection;
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -33,7 +33,7 @@ fn the_repetitions_do_not_grow_with_the_commands_in_flight() {
     let mut config = Config::new(0, vec![addresses[0]], vec![addresses[1]]);
     config.storage = Some(directory.path().join("log"));
     let state = OnDisk::new(Sqlite::<Notes>::open(&directory.path().join("sqlite")).unwrap());
-    let log = Log::open_with(config, state).timeout(PATIENCE).wait().unwrap();
+    let log = Builder::new(config).new_cluster().open(state).timeout(PATIENCE).wait().unwrap();
 
     let answers: Vec<_> = (0..COMMANDS).map(|k| log.propose((k / 2, "x".repeat(1000)))).collect();
     for (k, answer) in answers.into_iter().enumerate() {

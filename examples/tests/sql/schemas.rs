@@ -35,7 +35,8 @@ fn open<const IS_EDITED: bool>(
     let database = Sqlite::open(&directory.join("state")).unwrap();
 
     let warned = warned.clone();
-    let builder = Builder::new(Config { storage: Some(directory.join("log")), ..config.clone() });
+    let builder = Builder::new(Config { storage: Some(directory.join("log")), ..config.clone() })
+        .new_cluster();
     let builder = builder.on_event(move |event| {
         if event.event == "initial_state_ignored" {
             let _ = warned.send(me);

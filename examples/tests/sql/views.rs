@@ -2,7 +2,7 @@
 
 use super::{Database, apply, bytes, commit, install, open, run};
 use crate::http::PATIENCE;
-use heardof_log::{Config, DiskState, Log, OnDisk, ViewOnDisk};
+use heardof_log::{Builder, Config, DiskState, Log, OnDisk, ViewOnDisk};
 use heardof_test_support::wait_until;
 use std::path::Path;
 use std::time::Duration;
@@ -18,7 +18,7 @@ fn open_log(directory: &Path, database: Database) -> Log<OnDisk<Database>> {
     let addresses = heardof_net::reserve_addresses(2).unwrap().leak();
     let mut config = Config::new(0, vec![addresses[0]], vec![addresses[1]]);
     config.storage = Some(directory.join("log"));
-    Log::open_with(config, OnDisk::new(database)).timeout(PATIENCE).wait().unwrap()
+    Builder::new(config).new_cluster().open(OnDisk::new(database)).timeout(PATIENCE).wait().unwrap()
 }
 
 #[test]

@@ -198,6 +198,7 @@ impl Cluster {
         let (peers, clients) = self.addresses.split_at(REPLICAS);
         let mut command = Command::new(program);
         command
+            .env("HEARDOF_NEW_CLUSTER", "1")
             .args([id.to_string(), list(peers), list(clients)])
             .arg(self.directory.join(id.to_string()))
             .args(self.ordering);

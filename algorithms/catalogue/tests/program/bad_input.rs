@@ -280,7 +280,7 @@ fn cluster_files() {
     cluster_file(&here, "parameter.toml", "[[process]]", "[parameters]\nf = 1\n[[process]]");
     refused(
         &here,
-        "run one_third_rule --cluster parameter.toml --id 0",
+        "run one_third_rule --cluster parameter.toml --id 0 --in-memory",
         &["[parameters]", "expected no parameters, found `f`"],
     );
     cluster_file(&here, "disk.toml", "transport", "recovery = \"disk\"\ntransport");
@@ -299,6 +299,9 @@ fn cluster_files() {
         ["back.toml", "expected recovery = \"none\"", "assumes `crashes`", "must not restart"];
     refused(&here, "run flood_min --cluster back.toml --id 0 --storage votes", &words);
     cluster_file(&here, "good.toml", "demo", "demo");
+    refused(&here, "run one_third_rule --cluster good.toml --id 0", &["--storage", "--in-memory"]);
+    let words = ["votes has no state of p0", "check the path", "--new-cluster"];
+    refused(&here, "run one_third_rule --cluster disk.toml --id 0 --storage votes", &words);
     let words = ["good.toml", "expected recovery = \"disk\"", "found \"none\" and votes"];
     refused(&here, "run one_third_rule --cluster good.toml --id 0 --storage votes", &words);
     refused(
@@ -318,7 +321,7 @@ fn cluster_files() {
     );
     refused(
         &here,
-        "run one_third_rule --cluster good.toml --id 0 --input true",
+        "run one_third_rule --cluster good.toml --id 0 --input true --in-memory",
         &["--input true", "expected a u64"],
     );
     refused(
@@ -343,7 +346,7 @@ fn a_port_in_use() {
         fs::write(here.join(&name), text.replace("\"udp\"", &format!("{transport:?}")))
             .expect("the folder is writable");
         let words = ["p0 cannot listen", &address.to_string(), "the port is in use"];
-        refused(&here, &format!("run one_third_rule --cluster {name} --id 0"), &words);
+        refused(&here, &format!("run one_third_rule --cluster {name} --id 0 --in-memory"), &words);
     }
 }
 
@@ -353,7 +356,11 @@ fn a_peer_that_never_comes_ends_the_wait() {
     cluster_file(&here, "alone.toml", "demo", "demo");
     let words =
         ["no other process was heard within 300ms", "expected at least one of p1 at 127.0.0.1:"];
-    refused(&here, "run one_third_rule --cluster alone.toml --id 0 --wait 300ms", &words);
+    refused(
+        &here,
+        "run one_third_rule --cluster alone.toml --id 0 --in-memory --wait 300ms",
+        &words,
+    );
 }
 
 #[test]

@@ -130,7 +130,7 @@ impl Site {
 
         let line = format!(
             "run notes{id}.rs --cluster cluster.toml --id {id} --storage {id} --time-limit 60s \
-             --wait 60s"
+             --wait 60s --new-cluster"
         );
         let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
         command.args(line.split(' ')).current_dir(&self.directory);

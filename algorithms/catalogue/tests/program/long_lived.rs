@@ -241,7 +241,8 @@ fn a_process_serves_json_lines_and_keeps_its_outputs_through_a_kill() {
         addresses[0]
     );
     fs::write(here.join("cluster.toml"), file).expect("the folder is writable");
-    let run = "run raft --cluster cluster.toml --id 0 --storage disk --trace p0.trace";
+    let run =
+        "run raft --cluster cluster.toml --id 0 --storage disk --new-cluster --trace p0.trace";
     let life = |input: &str, outputs: usize| {
         let mut command = heardof(&here, &format!("{run} --time-limit 60s"));
         let mut child = command

@@ -94,6 +94,7 @@ fn a_process_whose_log_has_rotted_does_not_vote() {
     cluster_file(&here, 2);
     let start = || {
         heardof(&here, "run last_voting --cluster cluster.toml --id 0 --storage votes --wait 50ms")
+            .env("HEARDOF_NEW_CLUSTER", "1")
             .output()
             .expect("the program starts")
     };
@@ -138,7 +139,7 @@ fn with_a_disk(folder: &Path, options: &str, before: &str, line: &str) -> Option
 fn a_disk_that_cannot_be_written_is_named() {
     let here = folder("read-only");
     cluster_file(&here, 2);
-    let line = "run last_voting --cluster cluster.toml --id 0 --storage disk";
+    let line = "run last_voting --cluster cluster.toml --id 0 --storage disk --new-cluster";
     let Some(child) = with_a_disk(&here, "ro", "true", line) else { return };
     let output = child.wait_with_output().expect("it ends");
     let said = String::from_utf8_lossy(&output.stderr);
@@ -161,7 +162,7 @@ fn a_process_on_a_full_disk_waits_for_room_even_if_it_crashes_there() {
     let run = |id: usize| {
         format!("run last_voting --cluster cluster.toml --json --wait 60s --linger 5s --id {id}")
     };
-    let first = format!("{} --storage disk", run(0));
+    let first = format!("{} --storage disk --new-cluster", run(0));
     let until_full = format!(
         "head -c 4096 /dev/zero > disk/ballast && mkfifo events && {{ '{PROGRAM}' {first} > \
          events & }} && while read -r event; do case $event in *disk_full*) kill -9 $!; break;; \
@@ -169,7 +170,7 @@ fn a_process_on_a_full_disk_waits_for_room_even_if_it_crashes_there() {
     );
     let Some(mut child) = with_a_disk(&here, "size=8k", &until_full, &first) else { return };
     let other = |id: usize| {
-        heardof(&here, &format!("{} --storage votes", run(id)))
+        heardof(&here, &format!("{} --storage votes --new-cluster", run(id)))
             .stdout(Stdio::piped())
             .spawn()
             .expect("it starts")

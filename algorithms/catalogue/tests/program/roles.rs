@@ -41,7 +41,7 @@ fn a_cluster_file_gives_each_process_a_known_role() {
             file += &format!("[[process]]\nid = {id}\naddress = '127.0.0.1:700{id}'\n{role}\n");
         }
         fs::write(here.join("c.toml"), file).expect("the folder is writable");
-        expect(&here, &format!("run {algorithm} --cluster c.toml --id 0"), 2, &message);
+        expect(&here, &format!("run {algorithm} --cluster c.toml --id 0 --in-memory"), 2, &message);
     }
 }
 
@@ -66,8 +66,9 @@ fn a_barrier_has_roles_of_processes_and_never_changes() {
             file += &format!("[[process]]\nid = {id}\naddress = '{address}'\nrole = '{role}'\n");
         }
         fs::write(here.join("c.toml"), file).expect("the folder is writable");
-        let line =
-            format!("run {algorithm} --cluster c.toml --id 0 --storage data --time-limit 10ms");
+        let line = format!(
+            "run {algorithm} --cluster c.toml --id 0 --storage data --new-cluster --time-limit 10ms"
+        );
         expect(&here, &line, code, message);
     }
 }

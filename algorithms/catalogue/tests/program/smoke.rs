@@ -18,7 +18,10 @@ const LINES: [(&str, &str); 20] = [
     ("conform two_phase_commit --budget 50ms", "written: two_phase_commit-suite"),
     ("judge register calls.edn", "linearizable"),
     ("simulate one_third_rule --seeds 20", "no run fails"),
-    ("run one_third_rule --cluster cluster.toml --id 0 --input 7", "decision = Some(7)"),
+    (
+        "run one_third_rule --cluster cluster.toml --id 0 --input 7 --in-memory",
+        "decision = Some(7)",
+    ),
     ("cluster one_third_rule -n 3", "0 mismatches"),
     ("certificates --cluster cluster.toml", "ca.pem"),
     ("bench slot_voting --in-flight 1 --lasts 300ms", "in flight"),
@@ -106,7 +109,7 @@ fn certificates_and_run_refuse_the_same_cluster_names() {
             assert_eq!(run_with("tcp", "certificates").0, Some(0), "{name:?}");
         }
 
-        let (code, output) = run_with("tls", "run one_third_rule --id 0 --input 7");
+        let (code, output) = run_with("tls", "run one_third_rule --id 0 --input 7 --in-memory");
         assert_eq!(code, expected, "{name:?}: {output}");
     }
 }

@@ -13,9 +13,10 @@ use std::time::Duration;
 /// `run`
 #[derive(Arguments, Debug)]
 #[command(epilogue = "Examples:\n  heardof run one_third_rule --cluster cluster.toml --id 0 \
-                      --input 7 --trace p0.trace\n  heardof run paxos.rs --cluster \
-                      cluster.toml --id 0\n  printf '7\\n8\\n' | heardof run raft --cluster \
-                      cluster.toml --id 0 --time-limit 5s\n\nA long-lived algorithm reads \
+                      --input 7 --in-memory\n  heardof run paxos.rs --cluster \
+                      cluster.toml --id 0 --storage data --new-cluster\n  \
+                      printf '7\\n8\\n' | heardof run raft --cluster \
+                      cluster.toml --id 0 --in-memory\n\nA long-lived algorithm reads \
                       requests from standard input and writes outputs to standard output, one \
                       JSON value per line.\n\nExit codes: 0 decided or halted, or a long-lived \
                       process reached its limit; 1 stopped by an alarm, or an assumed \
@@ -48,6 +49,15 @@ pub(crate) struct Run {
     #[arg(long, value_name = "FOLDER")]
     #[arg(brief = "Stores the state here, to survive a restart")]
     pub storage: Option<PathBuf>,
+    /// Lets the process begin in a --storage folder that lacks its state. Give it to each process,
+    /// only at its first start. HEARDOF_NEW_CLUSTER=1 does the same
+    #[arg(long)]
+    pub new_cluster: bool,
+    /// Runs without --storage. The process must not be started again in the same cluster, because
+    /// it could decide a second value
+    #[arg(long, conflicts_with = "storage")]
+    #[arg(brief = "Runs without --storage, and must not restart")]
+    pub in_memory: bool,
     /// Runs beyond loopback without TLS, with a key that all users can read, or beside the
     /// authority's key. HEARDOF_INSECURE=1 does the same
     #[arg(long)]

@@ -451,9 +451,11 @@ impl<'a> Lives<'a> {
             "--linger",
             linger,
         ]);
-        if let Some(storage) = plan.storage() {
-            command.arg("--storage").arg(storage);
-        }
+        match plan.storage() {
+            // A process may be killed before it has created its file.
+            Some(storage) => command.arg("--storage").arg(storage).arg("--new-cluster"),
+            None => command.arg("--in-memory"),
+        };
         if let Some(condition) = plan.args.lasting.condition {
             command.args(["--condition", condition.name()]);
             command.args(["--condition-seed", &plan.seed.to_string()]);

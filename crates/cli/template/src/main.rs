@@ -18,6 +18,7 @@ use std::time::Duration;
 const USAGE: &str = "expected one of these commands:
   starter serve ID ADDRESS            runs process ID of cluster.toml, with its state in data/ID, \
                      for clients on ADDRESS
+  starter serve .. --new-cluster      the same at the first start of the cluster, and only then
   starter serve ID ADDRESS --join ID  the same for a new process, which the second one lets in
   starter serve .. --allow-unproved   the same with an algorithm that is not proved, as an experiment
   starter serve .. --insecure         the same beyond loopback, without TLS or credentials of clients
@@ -92,7 +93,7 @@ fn serve(id: &str, address: &str, options: &[&str]) -> Result<()> {
     let is_insecure = flags.contains(&"--insecure")
         || std::env::var_os("HEARDOF_INSECURE").is_some_and(|value| value == "1");
     let start = match options[..] {
-        [] => Start::Member,
+        [] | ["--new-cluster"] => Start::Member,
         ["--join", contact] => Start::Join(config.client_addresses[configure(contact)?.me].clone()),
         _ => return Err(USAGE.into()),
     };
@@ -106,7 +107,13 @@ fn serve(id: &str, address: &str, options: &[&str]) -> Result<()> {
         return Err(format!("{address} {why}").into());
     }
 
-    let builder = if is_insecure { Builder::new(config).insecure() } else { Builder::new(config) };
+    let mut builder = Builder::new(config);
+    if is_insecure {
+        builder = builder.insecure();
+    }
+    if options == ["--new-cluster"] {
+        builder = builder.new_cluster();
+    }
     let log = builder
         .ordered_by::<Algorithm>()
         .proof(PROOF)

@@ -167,6 +167,9 @@ pub(crate) fn identity_of_holder(name: &str) -> Option<SocketAddr> {
 #[derive(Default)]
 pub(crate) struct Directory {
     known: BTreeMap<SocketAddr, Location>,
+    /// What was known before this start.
+    earlier: BTreeMap<SocketAddr, Location>,
+    is_storing_suspended: bool,
     given: Vec<Location>,
     /// The client address that this replica was told to join.
     contact: Option<Address>,
@@ -208,6 +211,7 @@ impl Directory {
             let read = files.read(&path).and_then(|bytes| bytes.map_or(Ok(()), parse));
             read.map_err(|error| NetError::File { path: path.clone(), error })?;
             directory.file = Some((files.clone(), path));
+            directory.earlier = directory.known.clone();
         }
         let before = std::mem::replace(&mut directory.given, given.clone());
         given
@@ -236,15 +240,30 @@ impl Directory {
 
     /// Writes the file, if there is anything to remember.
     pub(crate) fn store(&self) -> io::Result<()> {
-        let Some((files, path)) = self.file.as_ref().filter(|_| !self.known.is_empty()) else {
-            return Ok(());
-        };
+        let is_due = !self.known.is_empty() && !self.is_storing_suspended;
+        let Some((files, path)) = self.file.as_ref().filter(|_| is_due) else { return Ok(()) };
         let given = self.given.iter().map(|location| format!("given {location}\n"));
         let known = self.known.values().map(|location| format!("known {location}\n"));
         files.replace(
             path,
             format!("{FORMAT}\n{}", given.chain(known).collect::<String>()).as_bytes(),
         )
+    }
+
+    /// The file keeps the addresses from before this start.
+    pub(crate) fn suspend_storing(&mut self) {
+        self.is_storing_suspended = true;
+    }
+
+    /// Returns whether storing was suspended.
+    pub(crate) fn resume_storing(&mut self) -> bool {
+        std::mem::take(&mut self.is_storing_suspended)
+    }
+
+    /// Whether a member has another peer address than before this start.
+    pub(crate) fn has_moved(&self, member: &Member) -> bool {
+        let earlier = self.earlier.get(&member.peer).cloned().or_else(|| Location::of(member));
+        earlier.zip(self.locate(member)).is_some_and(|(earlier, now)| earlier.peers != now.peers)
     }
 
     pub(crate) fn set_contact(&mut self, contact: Address) {

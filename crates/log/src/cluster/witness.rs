@@ -119,6 +119,11 @@ impl Witness {
         })
     }
 
+    /// Whether a data directory has voted for this member.
+    pub(crate) fn has_directory_of(&self, member: SocketAddr) -> bool {
+        self.of(member).next().is_some()
+    }
+
     /// Whether it is worth a write of its own: a member has begun another journal.
     pub(crate) fn outdates(&self, stored: &Witness) -> bool {
         let journal = |heard: &Confirmation| (heard.life, heard.stored.journals);

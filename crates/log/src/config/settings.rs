@@ -40,6 +40,8 @@ pub(crate) struct Settings {
     pub(crate) has_large_journals: bool,
     /// The program has chosen to run without a data directory.
     pub(crate) is_in_memory: bool,
+    /// The operator consents to found a cluster from empty data directories.
+    pub(crate) is_new_cluster: bool,
     /// `None`: the executable and the type of the state identify the program.
     pub(crate) program: Option<ProgramId>,
     pub(crate) remedies: Remedies,
@@ -104,6 +106,7 @@ impl From<Config> for Settings {
             transfer_share: DEFAULT_TRANSFER_SHARE,
             has_large_journals: false,
             is_in_memory: false,
+            is_new_cluster: heardof_net::consent::is_in_environment(),
             program: None,
             remedies: Remedies::default(),
             listen: Listen::default(),

@@ -46,9 +46,13 @@ impl Directory {
         self.0.storage.clone().expect("it has a data directory")
     }
 
+    fn settings(&self) -> crate::config::settings::Settings {
+        crate::Builder::new(self.0.clone()).new_cluster().settings
+    }
+
     /// Like `Log::open`, with small journals.
     fn open<S: State>(&self, state: S) -> Result<Log<S>, Error> {
-        let (launcher, opening) = Launcher::new(self.0.clone().into(), state);
+        let (launcher, opening) = Launcher::new(self.settings(), state);
         self.spawn(launcher);
         opening.wait()
     }

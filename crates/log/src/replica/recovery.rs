@@ -15,6 +15,7 @@ use super::{Replica, WINDOW};
 use crate::batch::Batch;
 use crate::cluster::Fork;
 use crate::cluster::members::Member;
+use crate::cluster::probation::Probation;
 use crate::cluster::standing::Standing;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
@@ -113,6 +114,8 @@ impl Participation {
 /// What this replica knows of its earlier incarnations.
 pub(super) struct Recovery {
     pub(super) participation: Participation,
+    /// It suspends the participation, and is not stored.
+    pub(super) probation: Option<Probation>,
     /// The incarnations with which the log began.
     incarnations: Incarnations,
     /// Votes, by slot.
@@ -133,6 +136,7 @@ impl Default for Recovery {
         let (incarnations, votes) = (Incarnations::default(), BTreeMap::new());
         Recovery {
             participation: Participation::From(0),
+            probation: None,
             incarnations,
             votes,
             led_before: 0,
@@ -271,6 +275,15 @@ impl<S: InnerMachine> Replica<S> {
     /// again.
     pub(crate) fn forget_place(&mut self) {
         self.recovery.participation = Participation::Unknown;
+    }
+
+    /// Why this replica does not use its vote yet.
+    pub(crate) fn probation(&self) -> Option<Probation> {
+        self.recovery.probation
+    }
+
+    pub(crate) fn set_probation(&mut self, probation: Option<Probation>) {
+        self.recovery.probation = probation;
     }
 
     /// Whether this replica knows the first slot in which it may vote.

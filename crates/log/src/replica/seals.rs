@@ -45,6 +45,7 @@ impl<S: InnerMachine> Replica<S> {
     /// Whether it is a member that has forgotten no vote in its segment.
     pub(crate) fn remembers_segment(&self) -> bool {
         self.recovery.participation.includes(self.segment().first)
+            && self.recovery.probation.is_none()
             && self.membership.knows_epoch()
             && !self.is_learner()
             && !self.has_left_epoch()

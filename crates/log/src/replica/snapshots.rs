@@ -171,6 +171,14 @@ impl HeadSplitter {
         &self.head
     }
 
+    pub(crate) fn is_complete(&self) -> bool {
+        self.is_complete
+    }
+
+    pub(crate) fn members(&self) -> Vec<crate::Member> {
+        Head::read(&self.head).map(|(head, _)| head.members.list).unwrap_or_default()
+    }
+
     /// The applied slots, the time of the log, and the cluster; `None` if no head was found.
     pub(crate) fn position(&self) -> Option<(u64, u64, Option<ClusterId>)> {
         Head::read(&self.head)

@@ -13,12 +13,14 @@ use super::Start;
 use crate::activity::Watchdog;
 use crate::admin::Admin;
 use crate::cluster::directory::Directory;
+use crate::cluster::probation::{Census, Probation};
 use crate::cluster::standing::Ticket;
 use crate::cluster::{MIN_PROTOCOL, Mismatch};
 use crate::config::exposure;
 use crate::config::settings::Settings;
 use crate::disk::{Disk, Purpose, has_unfinalized_log};
 use crate::error::ReplicaError;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::machine::Milestone;
 use crate::platform::environment::Environment;
@@ -409,10 +411,12 @@ impl Admission {
         Ok(reported.clone())
     }
 
+    /// The addresses of the replicas. Puts this one on probation if need be.
     pub(super) fn directory<S: InnerMachine>(
         &self,
         config: &Settings,
-        replica: &Replica<S>,
+        replica: &mut Replica<S>,
+        members: &Members,
     ) -> Result<Directory, ReplicaError> {
         let mut directory =
             Directory::open(&self.env.files, config.storage.as_deref(), self.given.clone())?;
@@ -432,10 +436,41 @@ impl Admission {
             .flat_map(|contact| &contact.heartbeat.replicas)
             .filter_map(|replica| replica.location.as_ref());
         reported.chain([&self.own]).for_each(|location| _ = directory.learn(location));
+
+        let probation = self.probation(replica, members, &directory);
+        replica.set_probation(probation);
+        if probation == Some(Probation::Moved) {
+            // So a restart finds the move again.
+            directory.suspend_storing();
+        }
+
         // A replica starts on a full disk, too.
         if let Err(error) = directory.store() {
             config.events.emit(&Event::warn("address").with("why", error));
         }
         Ok(directory)
+    }
+
+    fn probation<S: InnerMachine>(
+        &self,
+        replica: &Replica<S>,
+        members: &Members,
+        directory: &Directory,
+    ) -> Option<Probation> {
+        let charter = replica.charter().filter(|_| replica.knows_place())?;
+        let own = members.list[members.place(self.own.identity())?];
+
+        let is_unchanged =
+            replica.history_before(replica.applied()) == Some(charter.first_history());
+        if charter.restored_at().is_some() && is_unchanged && members.list.len() == 1 {
+            return Some(Probation::Forked);
+        }
+
+        let moved = members.list.iter().filter(|member| directory.has_moved(member)).count();
+        let census = Census { members: members.list.len(), moved, ..Census::default() };
+        // The formats of an earlier release may have no claims.
+        let can_claim = replica.membership.formats().allows_writes() && !injected(Bug::MovedVotes);
+        (directory.has_moved(&own) && census.release().is_none() && can_claim)
+            .then_some(Probation::Moved)
     }
 }

@@ -5,11 +5,13 @@
 
 use super::Start;
 use super::admission::Admission;
+use super::old_cluster::{Ask, ask_replicas, refuse_running};
 use super::salvage::{Salvage, Salvaged};
 use super::skip::{Evidence, Refusal, Skip};
 use super::survey::{DirectorySurvey, TermOf};
 use crate::batch::{Batch, Record};
 use crate::cluster::Fork;
+use crate::cluster::directory::Directory;
 use crate::config::settings::Settings;
 use crate::disk::{Contents, Disk, Purpose, ReadLock};
 use crate::erased::BoxedMachine;
@@ -90,6 +92,8 @@ pub(crate) struct Sources<'a> {
     pub(crate) directories: Vec<(Environment, &'a Path)>,
     pub(crate) term_of: Option<&'a TermOf>,
     pub(crate) skip: Skip,
+    /// `None` if the old members are not asked.
+    pub(crate) ask: Option<Ask<'a>>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -125,6 +129,7 @@ pub(crate) fn recover(
         directories: others().map(|path| (env.clone(), path.as_path())).collect(),
         term_of: copies.term_of.as_deref(),
         skip: copies.skip.clone(),
+        ask: Some(&ask_replicas),
     };
     recover_directory(&admission, config, &sources, machine)
         .map_err(|error| error.into_public(admission.own.name()))
@@ -241,6 +246,12 @@ fn salvage(
     }
     let head = stored.map(|stored| &stored.head[..]);
     let salvaged = salvage.finish(head, &admission.configured_members().list)?;
+
+    if let Some(ask) = sources.ask {
+        let addresses = Directory::open(&env.files, Some(directory), vec![])?;
+        let stored = Vec::from_iter(salvaged.members.iter().filter_map(|it| addresses.locate(it)));
+        refuse_running(ask, config, &stored).map_err(ReplicaError::ClusterRuns)?;
+    }
 
     let locations = config.locations().map_err(ReplicaError::Config)?;
     let checked = sources.skip.check(&evidence, &salvaged.members, &locations);

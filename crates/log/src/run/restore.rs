@@ -2,8 +2,10 @@
 //!
 //! Each restore draws a [`Fork`] of its own. Further members join.
 
+use super::old_cluster::{Ask, refuse_running};
 use crate::backup::{self, Backup, BackupError};
 use crate::batch::Batch;
+use crate::cluster::probation::RunningCluster;
 use crate::cluster::{ClusterId, Fork};
 use crate::disk::{Disk, NewDirectory};
 use crate::erased::BoxedMachine;
@@ -11,7 +13,7 @@ use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::platform::environment::Environment;
-use crate::replica::Replica;
+use crate::replica::{HeadSplitter, Replica};
 use crate::{Config, Location};
 use heardof_core::Pid;
 use std::io::Read;
@@ -53,6 +55,9 @@ pub enum RestoreError {
     /// The [state on disk](crate::DiskState) belongs to a log.
     #[error("expected an empty state on disk, found one that belongs to a log")]
     StateNotEmpty,
+    /// A cluster still runs that has the address of this replica.
+    #[error(transparent)]
+    ClusterRuns(#[from] RunningCluster),
     /// The file is no complete and intact backup.
     #[error(transparent)]
     Backup(#[from] BackupError),
@@ -167,12 +172,14 @@ pub(crate) fn restore(
     env: &Environment,
     config: &Config,
     (file, path): (impl Read, &Path),
+    ask: Ask<'_>,
     machine: BoxedMachine<'_>,
 ) -> Result<Restored, RestoreError> {
     let founding = Founding::begin(env, config, &machine)?;
     let mut replica = Replica::new(Pid::new(0), 1, env.system.random(), machine);
+    let check = |head: &HeadSplitter| refuse_running(ask, config, &locations_in(head));
 
-    match install(env, (file, path), &mut replica) {
+    match install(env, (file, path), check, &mut replica) {
         Ok((backup, fork)) => {
             founding.store(&mut replica, &fork)?;
             Ok(Restored { cluster: fork.charter.id, backup })
@@ -181,16 +188,24 @@ pub(crate) fn restore(
     }
 }
 
+/// A backup has no host names, and of a member with a name only the client address.
+fn locations_in(head: &HeadSplitter) -> Vec<Location> {
+    let members = head.members().into_iter().filter(|member| member.door != member.peer);
+    members.map(|member| Location::plain(member.peer, member.door)).collect()
+}
+
 /// Checks the whole backup, and then gives its state to a new replica.
 fn install(
     env: &Environment,
     (file, path): (impl Read, &Path),
+    check: impl FnOnce(&HeadSplitter) -> Result<(), RunningCluster>,
     replica: &mut Replica<BoxedMachine<'_>>,
 ) -> Result<(Backup, Fork), RestoreError> {
     let mut reader = replica.machine().snapshot_reader();
     let mut is_readable = true;
     let (backup, head) =
         backup::read(file, path, |bytes| is_readable = is_readable && reader.put(bytes))?;
+    check(&head)?;
 
     replica.adopt(head.bytes(), reader, is_readable);
     let fork = fork_of(env, replica);

@@ -38,6 +38,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
         let formats = self.negotiate_formats();
         self.review_acceptance();
+        self.review_probation();
         self.clocks.take_events().for_each(|event| self.events.emit(&event));
 
         let replicas = self.progress();
@@ -74,6 +75,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let is_ready = obstacle.is_none();
         if is_ready {
             self.acceptance.note_ready();
+            if self.peers.directory.resume_storing() {
+                self.store_directory();
+            }
         }
 
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
@@ -222,6 +226,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         }
         if let Some(name) = self.identity.remnant(self.now) {
             return Some(Obstacle::Remnant(name.into()));
+        }
+        if let Some(obstacle) = self.consent_obstacle().or_else(|| self.probation_obstacle()) {
+            return Some(obstacle);
         }
 
         let n = self.replica.place().1;

@@ -170,6 +170,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Answers a replica or an operator. `None`: it has called the earlier address of another
     /// replica.
     pub(super) fn answer_heartbeat(&mut self, from: ClientId, beat: &Heartbeat) -> Option<()> {
+        self.look_for_running_cluster(beat);
         if let Some(Connection::Called) = self.connections.all.get(&from) {
             return self.hear_scout(from, beat);
         }

@@ -231,8 +231,14 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             return true;
         }
 
+        let own = self.members.list[self.me.index()].peer;
+        if self.disk.is_none() && beat.witness.has_directory_of(own) {
+            self.replica.fail(ReplicaError::StorageDropped);
+            return false;
+        }
+
         // In an earlier epoch the name may be that of a removed member.
-        let holder = beat.holders.named(self.members.list[self.me.index()].peer);
+        let holder = beat.holders.named(own);
         let holder = holder.filter(|_| beat.epoch.number >= self.members.epoch);
         let tenure =
             holder.map(|holder| holder.tenure_of(self.replica.life(), self.replica.votes_from()));
@@ -246,13 +252,18 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                        copy, or its disk has dropped writes. It votes again when the others have \
                        admitted it as a new one";
             self.events.emit(&Event::warn("older_copy").with("why", why));
-            self.replica.membership.set_life(self.env.system.random());
-            self.replica.forget_place();
-            self.acceptance.note_older_copy();
-            // The instances that it has entered end with this server.
-            self.changes.redirect = Some(self.members.clone());
+            self.give_up_vote();
         }
         self.changes.redirect.is_none()
+    }
+
+    /// Makes this directory a new one, which has to claim the vote of its member.
+    pub(super) fn give_up_vote(&mut self) {
+        self.replica.membership.set_life(self.env.system.random());
+        self.replica.forget_place();
+        self.acceptance.note_older_copy();
+        // The instances that it has entered end with this server.
+        self.changes.redirect = Some(self.members.clone());
     }
 
     /// Returns false if the sender has less than it had confirmed. The next heartbeat tells it so.

@@ -49,6 +49,7 @@ struct Contact {
     /// Why it does not take this replica for the member of its name.
     doubt: Option<Doubt>,
     is_voteless: bool,
+    has_directory: bool,
     /// What its wall clock has shown at that time.
     clock: Option<(WallTime, u64)>,
     report: Option<Sender>,
@@ -128,6 +129,7 @@ impl PeerTable {
         contact.occupant.note_answer(beat.presence(), beat.time, now);
         contact.doubt = beat.rivals.iter().find(|(run, _)| *run == self.run).map(|(_, why)| *why);
         contact.is_voteless = beat.is_voteless;
+        contact.has_directory = beat.directory.is_some();
         contact.report = beat.from;
         contact.epoch = Some(beat.epoch.number);
         contact.protocol = beat.epoch.protocol;
@@ -269,6 +271,11 @@ impl PeerTable {
 impl PeerTable {
     pub(super) fn own_run(&self) -> u64 {
         self.run
+    }
+
+    /// Whether some member has last answered from a data directory.
+    pub(super) fn has_any_directory(&self) -> bool {
+        self.contacts.iter().any(|contact| contact.has_directory)
     }
 
     /// The members that do not accept this replica, each with its reason.

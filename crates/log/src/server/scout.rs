@@ -4,7 +4,7 @@
 //! | whom | when | what the answer shows |
 //! |---|---|---|
 //! | the contact of a joiner | while no majority answers | where the members are, after all have moved |
-//! | configured replicas | after a restore or a recovery, until they have joined | whether each was made a cluster of its own |
+//! | configured replicas | after a restore or a recovery, until they have joined | whether each was made a cluster of its own, or the old cluster still runs |
 
 use super::clients::connections::Connection;
 use super::{Protocol, Server};
@@ -69,6 +69,10 @@ impl Scout {
         Scout(contact.into_iter().chain(absentees).collect())
     }
 
+    pub(super) fn awaits_answer(&self) -> bool {
+        self.0.iter().any(|target| target.link.is_some())
+    }
+
     pub(super) fn note_disconnect(&mut self, link: ClientId) {
         self.take(link);
     }
@@ -113,8 +117,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 Purpose::Contact => !has_majority,
                 Purpose::Absentee(_) => charter.restored_at().is_some(),
             };
+            // The first call to a host name only starts its look-up.
+            let is_urgent = self.replica.probation().is_some() && target.link.is_none();
             if is_needed
-                && target.is_due(self.now)
+                && (is_urgent || target.is_due(self.now))
                 && let Some(link) = target.call(clients, self.now)
             {
                 self.connections.all.insert(link, Connection::Called);

@@ -11,6 +11,7 @@ use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{InnerMachine, Milestone};
 use crate::message::{Message, PeerState};
+use crate::obstacle::Obstacle;
 use crate::platform::network::Network;
 use crate::replica::{ForwardReason, Incarnations};
 use heardof_net::ClientId;
@@ -23,7 +24,7 @@ const ASK_BACK: u64 = 2_000_000;
 /// How long a replica with a disk waits before it begins a new log. The cluster may have grown
 /// beyond the configured replicas, and these may have lost their data. Its other members then call
 /// within three heartbeats.
-const FOUNDING_DELAY: u64 = 600_000_000;
+pub(super) const FOUNDING_DELAY: u64 = 600_000_000;
 
 /// What follows from the answers.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -88,6 +89,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let incarnation = self.replica.incarnation();
         let demand = Message::Forward { reason: ForwardReason::Propose, incarnation, records: &[] };
 
+        if self.is_unaffiliated() {
+            self.consent.look_for_file();
+        }
+
         if !self.replica.knows_place() && !self.peers.has_others() {
             if self.may_found() {
                 self.begin_log(Incarnations([(0, self.replica.life())].into()));
@@ -97,7 +102,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             if self.own_claim().is_some() {
                 self.push_heartbeat();
             }
-        } else if !self.replica.is_member() && !self.replica.has_algorithm() {
+        } else if !self.replica.is_member()
+            && !self.replica.has_algorithm()
+            && self.replica.probation().is_none()
+        {
             // Not the leader alone: it may be gone, or be this replica.
             self.ask(self.peers.others(), clients, &demand);
         }
@@ -182,14 +190,23 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// Whether this replica may be the first to begin a log: nothing shows that there is one.
+    /// Whether this replica may be the first to begin a log: nothing shows that there is one, and
+    /// the operator consents.
     fn may_found(&self) -> bool {
         let has_waited =
             self.disk.is_none() || self.now >= FOUNDING_DELAY || injected(Bug::FoundsAtOnce);
         let is_blank = self.members.epoch == 0
             && self.replica.applied() == 0
             && self.replica.charter().is_none();
-        has_waited && is_blank && self.changes.redirect.is_none()
+        let has_consent = self.consent.is_given(self.table.has_any_directory());
+        has_waited && is_blank && has_consent && self.changes.redirect.is_none()
+    }
+
+    /// The lack of consent, if this replica knows of no log to take part in.
+    pub(super) fn consent_obstacle(&self) -> Option<Obstacle> {
+        let silent = self.peers.others().filter(|who| !self.table.is_answering(*who, self.now));
+        let is_needed = self.is_unaffiliated() && !self.startup.has_begun();
+        is_needed.then(|| self.consent.obstacle(silent.map(|who| self.name(who)).collect()))?
     }
 
     fn begin_log(&mut self, incarnations: Incarnations) {

@@ -5,7 +5,7 @@ use super::ledger::{Command, request};
 use super::operations::name_of;
 use super::operator::RECOVERY_TIME;
 use super::volume::Volume;
-use super::world::{Crash, World, address};
+use super::world::{Consent, Crash, World, address};
 use super::{CLIENT_PORT, PEER_PORT, TIMEOUT};
 use crate::Config;
 
@@ -33,6 +33,7 @@ impl World {
             });
         }
         self.suspend_oracle();
+        self.consent = Consent::Kept;
         self.run_for(10 * TIMEOUT);
         self.write_directly(0, 1);
 

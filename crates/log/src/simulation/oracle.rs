@@ -29,7 +29,7 @@ pub(super) struct View {
     pub(super) epoch: u64,
     pub(super) votes: bool,
     /// The first slot in which it may vote, if it knows that.
-    votes_from: Option<u64>,
+    pub(super) votes_from: Option<u64>,
     pub(super) is_ready: bool,
     pub(super) is_disputed: bool,
     pub(super) leader: usize,

@@ -19,13 +19,19 @@ use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::handle::with_machine;
 use crate::platform::environment::Environment;
+use crate::progress::Heartbeat;
 use crate::run::restore;
-use crate::{Config, Replicated, RestoreError, Restored};
+use crate::{Address, Config, Replicated, RestoreError, Restored};
 use std::convert::Infallible;
 use std::path::Path;
 
 /// The commands after a restore have ids from this one on.
 const FIRST_NEW_ID: u32 = 1 << 30;
+
+/// The old members are out of reach, so only the start of the replica can notice them.
+fn ask_nobody(_: &Config, _: &[Address]) -> Vec<Heartbeat> {
+    vec![]
+}
 
 fn restore_typed<S: Replicated>(
     env: &Environment,
@@ -34,7 +40,7 @@ fn restore_typed<S: Replicated>(
     state: S,
 ) -> Result<Restored, RestoreError> {
     let restored = with_machine(&config.clone().into(), state, |machine| {
-        Ok::<_, Infallible>(restore(env, config, file, BoxedMachine::new(machine)))
+        Ok::<_, Infallible>(restore(env, config, file, &ask_nobody, BoxedMachine::new(machine)))
     });
     restored.expect("it does not panic")
 }
@@ -55,7 +61,7 @@ impl World {
                 restore_typed(&env, &config, file, self.open_store(host))
             }
             Shape { is_typed: true, .. } => restore_typed(&env, &config, file, Ledger::default()),
-            _ => restore(&env, &config, file, BoxedMachine::new(Ledger::default())),
+            _ => restore(&env, &config, file, &ask_nobody, BoxedMachine::new(Ledger::default())),
         }
     }
 
@@ -160,7 +166,20 @@ impl World {
         // member.
         (1..3).for_each(|host| self.hosts[host].machine.is_foreign.set(true));
         (1..3).for_each(|host| self.start(host));
+        self.write_directly(1, FIRST_NEW_ID - 2);
         self.fork_with_kills(&forks::Source::Backup(file));
+        self.run_until(RECOVERY_TIME, |world| {
+            !world.hosts[0].is_running() || world.hosts[0].view().votes
+        });
+        let error = self.hosts[0].error.take();
+        assert!(matches!(error, Some(ReplicaError::ClusterRuns(_))), "two clusters run: {error:?}");
+
+        // It starts beside a minority. The rest of the old majority returns afterwards.
+        self.crash(2, Crash::Process);
+        self.run_for(10 * TIMEOUT);
+        self.start(0);
+        write(self, 0);
+        self.start(2);
         self.run_for(10 * TIMEOUT);
         self.write_directly(1, FIRST_NEW_ID - 1);
         write(self, 0);

@@ -4,6 +4,7 @@
 //! It acts on readiness and exits alone, and repairs only what the book explains. Saving a state
 //! takes time, and the power may fail after any step. Only the assertions look inside the replicas.
 
+mod directories;
 mod identities;
 
 use super::operator::RECOVERY_TIME;
@@ -36,6 +37,12 @@ pub(super) enum Procedure {
     Clones,
     /// A member's name is used a second time, with an empty directory.
     SecondProcess,
+    /// Most members start with empty directories, and later with their own.
+    MissingVolumes,
+    /// The founder of a grown cluster starts first, and without its directory.
+    EmptyFounder,
+    /// An older copy starts at a new address, beside members that know no better.
+    MovedCopy,
 }
 
 pub(super) struct Runbook<'a> {
@@ -57,9 +64,12 @@ impl Procedure {
         Procedure::SecondProcess,
     ];
 
+    pub(super) const MISPLACED: [Procedure; 3] =
+        [Procedure::MissingVolumes, Procedure::EmptyFounder, Procedure::MovedCopy];
+
     pub(super) fn draw_shape(self, random: &mut Random) -> Shape {
         let replicas = match self {
-            Procedure::WrongContact => 1,
+            Procedure::WrongContact | Procedure::EmptyFounder => 1,
             Procedure::Shrink | Procedure::UsualLines => 3,
             _ => random.pick(&[3, 3, 3, 4, 5]),
         };
@@ -90,6 +100,9 @@ impl Runbook<'_> {
             Procedure::ExchangedAddresses => runbook.exchange_addresses(),
             Procedure::Clones => runbook.start_clones(),
             Procedure::SecondProcess => runbook.start_second_process(),
+            Procedure::MissingVolumes => runbook.miss_volumes(),
+            Procedure::EmptyFounder => runbook.empty_founder(),
+            Procedure::MovedCopy => runbook.move_copy(),
         }
 
         runbook.await_all();
@@ -315,7 +328,7 @@ impl Runbook<'_> {
             self.await_all();
         }
 
-        // The book warns that it founds a cluster. No client writes there.
+        // Its command line still consents to found a cluster. No client writes there.
         (0..3).for_each(|host| self.world.crash(host, Crash::Power));
         self.world.hosts[0].machine.is_foreign.set(true);
         self.mount(0, Volume::default());
@@ -455,7 +468,17 @@ mod tests {
     #[test]
     #[ignore = "slow"]
     fn an_operator_who_follows_the_book_loses_no_write() {
-        for procedure in Procedure::ALL {
+        follow_each(&Procedure::ALL);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn misplaced_directories_lose_no_write() {
+        follow_each(&Procedure::MISPLACED);
+    }
+
+    fn follow_each(procedures: &[Procedure]) {
+        for &procedure in procedures {
             for (seed, ordering) in (0..by_tier(2, 40)).zip(["slots", "stable_log"].iter().cycle())
             {
                 println!("{procedure:?}, {ordering}, seed {seed}");

@@ -17,6 +17,8 @@ const MAX_MEMBERS: usize = 6;
 const FAULTS_PER_RUN: u64 = 5;
 /// One of so many seeds follows a procedure of the book.
 const SEEDS_PER_PROCEDURE: u64 = 7;
+/// One of so many has empty or misplaced directories instead.
+const SEEDS_PER_MISPLACEMENT: u64 = 21;
 
 #[derive(Clone, Copy, Debug)]
 enum Fault {
@@ -400,6 +402,8 @@ pub(super) fn run_among(
     shape.has_store = shape.is_typed && shape.has_disks && random.one_in(2);
     let follows_book = has_scripts && (seed + 1).is_multiple_of(SEEDS_PER_PROCEDURE);
     let procedure = follows_book.then(|| random.pick(&Procedure::ALL));
+    let is_misplaced = has_scripts && (seed + 1).is_multiple_of(SEEDS_PER_MISPLACEMENT);
+    let procedure = is_misplaced.then(|| random.pick(&Procedure::MISPLACED)).or(procedure);
     let shape = procedure.map_or(shape, |procedure| procedure.draw_shape(&mut random));
 
     let mut world = World::new(random.number(), shape);

@@ -58,6 +58,15 @@ pub(super) enum Crash {
     Power,
 }
 
+/// Whether the command lines consent to found a cluster.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Consent {
+    UntilFounded,
+    /// The operator has left it there.
+    Kept,
+    Withdrawn,
+}
+
 /// A user's state, which the replicas run together with the ledger.
 pub(super) trait Guest {
     fn launch(&self, launch: Launch) -> Started;
@@ -120,6 +129,7 @@ pub(super) struct World {
     pub(super) task_delay: u64,
     /// How a process dies within a disk operation; `None`: at random.
     pub(super) death: Option<Crash>,
+    pub(super) consent: Consent,
     pub(super) is_traced: bool,
     pub(super) guest: Option<Rc<dyn Guest>>,
     /// The orderings among which the operator changes.
@@ -159,6 +169,8 @@ impl World {
             contact: None,
             task_delay: MS,
             death: None,
+            // The calls of the others must then keep an empty founder from a second cluster.
+            consent: if shape.replicas == 1 { Consent::Kept } else { Consent::UntilFounded },
             is_traced: false,
             guest: None,
             orderings: vec![],
@@ -270,6 +282,7 @@ impl World {
 
     /// A new process at a host.
     pub(super) fn prepare(&mut self, host: usize) -> (Arc<Process>, Launch) {
+        self.withdraw_consent();
         let (config, start, contact) = self.command_line(host);
         self.trace(format_args!("host {host} starts as {start:?}"));
         let seed = self.random.number();
@@ -307,6 +320,8 @@ impl World {
                     orderings,
                     hold,
                     program,
+                    is_in_memory: true,
+                    is_new_cluster: self.consent != Consent::Withdrawn,
                     ..config.into()
                 },
             },
@@ -364,7 +379,15 @@ impl World {
         );
     }
 
+    fn withdraw_consent(&mut self) {
+        let is_founded = || self.hosts.iter().any(|host| host.view().has_identity);
+        if self.consent == Consent::UntilFounded && is_founded() {
+            self.consent = Consent::Withdrawn;
+        }
+    }
+
     fn remove_process(&mut self, host: usize) {
+        self.withdraw_consent();
         let Host { machine, volume, running, clients, task_at, .. } = &mut self.hosts[host];
         lock(volume).detach();
         if let Some((replica, process)) = running.take() {

@@ -28,6 +28,17 @@ impl<P: Process> Node<P> {
         self.allow_large_messages();
     }
 
+    /// Keeps a guarded node that [checks for lost state](Node::check_amnesia) from founding a
+    /// cluster: unless it [recovers](Node::recover) a record, it waits until its peers have begun.
+    pub fn withhold_consent(&mut self) {
+        self.admission.iter_mut().for_each(|admission| admission.awaits_consent = true);
+    }
+
+    /// Whether the node [waits](Node::withhold_consent) for its peers to begin.
+    pub fn awaits_consent(&self) -> bool {
+        self.admission.as_ref().is_some_and(|admission| admission.awaits_consent)
+    }
+
     /// Tells a guarded node the next entry of a log on which all processes agree. The two numbers
     /// identify the entry. Report only durable entries; after a restart, all of them again, before
     /// the node handles or sends a frame.
@@ -140,6 +151,14 @@ impl<P: Process> Node<P> {
         let accepted = guard.screen(from, sections);
         if guard.enrolment != Enrolment::Provisional {
             self.store_roster();
+        } else if let Some(admission) = &mut self.admission
+            && admission.awaits_consent
+            && guard.have_peers_begun()
+        {
+            admission.awaits_consent = false;
+            if admission.is_granted() {
+                self.store_roster();
+            }
         }
         if self.shared.coordinators.is_any_down() {
             self.note_down_peers();

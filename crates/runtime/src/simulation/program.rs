@@ -211,7 +211,7 @@ fn id_of(decision: Option<Block>) -> Option<u64> {
 }
 
 fn builder<P: Described>(machine: &Machine, cluster: Cluster) -> Builder<P> {
-    Runtime::builder(cluster, machine.host).storage("data").on_event(|_| ())
+    Runtime::builder(cluster, machine.host).storage("data").new_cluster().on_event(|_| ())
 }
 
 /// The result of `check` for `P`, with the keys of a machine. It is kept, because it takes longer

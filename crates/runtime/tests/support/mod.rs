@@ -26,11 +26,11 @@ impl Site {
     }
 
     pub fn in_memory<P: Described>(&self, id: usize) -> Builder<P> {
-        Runtime::builder(self.cluster.clone(), id).on_event(|_| ())
+        Runtime::builder(self.cluster.clone(), id).in_memory().on_event(|_| ())
     }
 
     pub fn on_disk<P: Described>(&self, id: usize) -> Builder<P> {
-        self.in_memory(id).storage(self.directory.join(id.to_string()))
+        self.in_memory(id).storage(self.directory.join(id.to_string())).new_cluster()
     }
 
     /// Starts all processes at once, as the first start needs.

@@ -9,6 +9,11 @@ use std::path::PathBuf;
 pub(crate) enum Error {
     #[error("{0} is missing; --help shows an example")]
     Missing(&'static str),
+    #[error(
+        "--storage is missing: a member needs a folder for its data. To lose all data whenever a \
+         majority stops, give --in-memory instead"
+    )]
+    NoStorage,
     #[error("{option} {value}: expected {expected}")]
     Value { option: &'static str, value: String, expected: String },
     /// `problem` begins with the value.

@@ -10,7 +10,7 @@ pub(crate) const MAX_COLUMNS: usize = 100;
 /// The parser does not wrap the usage, so its lines have at most 80 columns.
 pub(crate) const USAGE: &str = "\
 heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
-                     [--storage FOLDER] [--timeout MILLISECONDS]
+                     --storage FOLDER [--new-cluster] [--timeout MILLISECONDS]
        heardof-store --config FILE [--id NUMBER] ..
        heardof-store --join ADDRESS --peers ADDRESS --clients ADDRESS
                      --storage FOLDER [--timeout MILLISECONDS]
@@ -31,13 +31,17 @@ heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
 pub(crate) const EPILOGUE: &str = "\
 Example, each in a terminal of its own:
   heardof-store --id 0 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 \\
-      --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382 --storage data0
+      --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382 --storage data0 \\
+      --new-cluster
   heardof-store --id 1 ..the same addresses.. --storage data1
   heardof-store --id 2 ..the same addresses.. --storage data2
   redis-cli -p 6381 set greeting hello
 
+Empty folders found a cluster only if some replica has --new-cluster. Leave it out from the second \
+start on: replicas with the wrong folders then wait, instead of serving an empty store.
+
 Every replica has the whole state in memory. With --storage a command is answered once it is on \
-the disks of a majority, and all replicas may stop at once. Without it, a restarted replica \
+the disks of a majority, and all replicas may stop at once. With --in-memory, a restarted replica \
 fetches the state from the others: at least half of all replicas must still have it.
 
 SIGTERM and SIGINT stop a replica: it answers the commands it has accepted and hands over \
@@ -53,16 +57,17 @@ heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
 
 const SHORT_EPILOGUE: &str = "\
 Example: heardof-store --id 0 --peers 127.0.0.1:7100 --clients 127.0.0.1:6380 \\
-             --storage data
+             --storage data --new-cluster
 `--help` shows all options, including backups, recovery and changes of members.";
 
 /// The options that `-h` shows, each with its line.
-const COMMON_OPTIONS: [(&str, &str); 9] = [
+const COMMON_OPTIONS: [(&str, &str); 10] = [
     ("config", "A configuration file; options override it"),
     ("id", "The index of this replica in the lists, from 0"),
     ("peers", "The addresses for traffic between replicas"),
     ("clients", "The addresses at which replicas accept clients"),
     ("storage", "The folder for journals and snapshots"),
+    ("new_cluster", "Found the cluster; only at its first start"),
     ("password", "A file with the password of the cluster"),
     ("certificates", "A folder with certificates, for TLS"),
     ("join", "Join a cluster through a client address"),

@@ -213,8 +213,7 @@ impl Options {
             return Ok(Task::Inspect { folder, replicas });
         }
         if let Some(file) = self.offline.restore {
-            let storage = Some(required("--storage", &settings.storage)?.into());
-            return Ok(Task::Restore { file, config: Config { storage, ..settings.replicas()? } });
+            return Ok(Task::Restore { file, config: settings.restored()? });
         }
         if let Some((address, request)) = self.requests.request()? {
             let certificates = settings.certificates.as_ref().map(Path::new);
@@ -226,6 +225,10 @@ impl Options {
         }
         let start = start(&settings, &self.join, &self.follow)?;
         let config = settings.replica(&start, protection)?;
+        if self.flags.new_cluster && start != Start::Member {
+            let expected = "neither --join nor --follow";
+            return Err(Error::Combination { option: "--new-cluster", expected });
+        }
         Ok(match self.offline.recover {
             Some(folder) => Task::Recover {
                 config: Config { storage: Some((&folder).into()), ..config },

@@ -20,6 +20,10 @@ pub(crate) fn serve(
     operators: Vec<String>,
     flags: Flags,
 ) -> Result<(), Error> {
+    if start == Start::Member && config.storage.is_none() && !flags.in_memory {
+        return Err(Error::NoStorage);
+    }
+
     let stop = flag_of(&[SIGTERM, SIGINT])?;
     // Without certificates there is nothing to reload, and closing the terminal ends the replica.
     let reload = flag_of(if config.certificates.is_some() { &[SIGHUP] } else { &[] })?;
@@ -55,6 +59,9 @@ pub(crate) fn serve(
     }
     if let Some(percent) = transfer_share {
         builder = builder.transfer_share(percent);
+    }
+    if flags.new_cluster {
+        builder = builder.new_cluster();
     }
     if flags.in_memory {
         builder = builder.in_memory();

@@ -63,7 +63,11 @@ pub(crate) struct Settings {
 #[derive(clap::Args, Clone, Copy, Debug)]
 #[command(next_help_heading = "The replica")]
 pub(crate) struct Flags {
-    /// Run without --storage, and without the warning about that
+    /// Found a cluster if all replicas have empty folders. Give it only at the first start.
+    /// HEARDOF_NEW_CLUSTER=1 does the same
+    #[arg(long)]
+    pub new_cluster: bool,
+    /// Run without --storage: all data is lost if a majority stops
     #[arg(long)]
     pub in_memory: bool,
     /// Run beyond loopback without --certificates or --password, with secrets that all users can
@@ -135,6 +139,17 @@ impl Settings {
             secret: self.secret(protection)?,
             certificates: self.certificates.as_ref().map(Into::into),
             ..defaults
+        })
+    }
+
+    /// The configuration of a restored replica. The old credentials only serve to ask the old
+    /// members whether they still run, so they may be lost.
+    pub(crate) fn restored(&self) -> Result<Config, Error> {
+        Ok(Config {
+            storage: Some(required("--storage", &self.storage)?.into()),
+            secret: self.secret(Protection::Waived).unwrap_or_default(),
+            certificates: self.certificates.as_ref().map(Into::into),
+            ..self.replicas()?
         })
     }
 

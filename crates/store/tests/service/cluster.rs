@@ -97,9 +97,12 @@ impl Cluster {
             "--clients",
             &list(&self.client_addresses),
         ]);
-        if let Some(folder) = &self.storage {
-            command.arg("--storage").arg(folder.join(id.to_string()));
-        }
+        match &self.storage {
+            Some(folder) => command.arg("--storage").arg(folder.join(id.to_string())),
+            None => command.arg("--in-memory"),
+        };
+        // Unlike the option, the variable is ignored by earlier releases and by other commands.
+        command.env("HEARDOF_NEW_CLUSTER", "1");
         command
     }
 

@@ -60,6 +60,18 @@ fn the_service_is_started_again_and_reads_what_belongs_to_root() {
 }
 
 #[test]
+fn no_file_consents_to_a_new_cluster_at_every_start() {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy");
+    for file in std::fs::read_dir(directory).expect("it is there") {
+        let path = file.expect("it is listed").path();
+        let text = std::fs::read_to_string(&path).expect("it is text");
+        let mut settings = text.lines().filter(|line| !line.trim_start().starts_with('#'));
+        let consents = |line: &str| line.contains("new-cluster") || line.contains("NEW_CLUSTER");
+        assert!(!settings.any(consents), "{}", path.display());
+    }
+}
+
+#[test]
 fn a_removed_replica_stays_down_and_no_open_port_is_published() {
     let service = read("deploy/heardof-store.service");
     assert_eq!(values(&service, "Restart"), ["on-failure"]);

@@ -187,7 +187,9 @@ fn a_line_that_is_too_long_is_refused_to_its_client() {
         ..Setup::new(0, vec![addresses[0]], vec![addresses[1]])
     };
     std::thread::scope(|scope| {
-        let replica = scope.spawn(|| heardof_log::run(&setup, Sum::default(), Lines).map(|_| ()));
+        let replica = scope.spawn(|| {
+            heardof_log::Builder::new(setup).in_memory().run(Sum::default(), Lines).map(|_| ())
+        });
         let until = now() + PATIENCE;
         let mut other = Client::new(addresses[1], until).expect("it lets clients in");
         let answers = |other: &mut Client, line: &str| other.ask(line);

@@ -24,9 +24,13 @@ fn the_example_of_a_configuration_starts() {
         std::fs::write(&file, example.replace("\"data\"", &format!("\"data{id}\"")))
             .expect("there is room");
         let mut command = Command::new(env!("CARGO_BIN_EXE_heardof-store"));
-        cluster
-            .replicas
-            .push(spawned(command.arg("--config").arg(file).args(["--id", &id.to_string()])));
+        cluster.replicas.push(spawned(
+            command
+                .arg("--config")
+                .arg(file)
+                .args(["--id", &id.to_string()])
+                .args((id == 0).then_some("--new-cluster")),
+        ));
     }
     let mut client =
         Client::new(cluster.client_addresses[1], now() + PATIENCE).expect("it lets clients in");

@@ -26,6 +26,8 @@ fn directories_of_0_1_0_reopen() {
         let mut cluster = Cluster::default();
         cluster.peers = addresses(16100).collect();
         cluster.client_addresses = addresses(16380).collect();
+        // A later option replaces this folder.
+        cluster.storage = Some(sample.to_path_buf());
         let member = |cluster: &Cluster, id| {
             stored(cluster.command(id, STORE), &sample.join(format!("d{id}")))
         };

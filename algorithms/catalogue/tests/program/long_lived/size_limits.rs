@@ -101,7 +101,8 @@ fn run_refuses_a_large_number_and_goes_on() {
         fs::write(here.join(file), text).expect("the folder is writable");
     }
 
-    let run = "run bank.rs --cluster cluster.toml --id 0 --long-lived --time-limit 60s --input";
+    let run = "run bank.rs --cluster cluster.toml --id 0 --in-memory --long-lived \
+               --time-limit 60s --input";
     expect(&here, &format!("{run} 4194304"), 2, "expected a number below 2^22 in the input");
 
     let requests = fs::File::open(here.join("requests")).expect("it exists");

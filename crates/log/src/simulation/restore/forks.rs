@@ -42,7 +42,7 @@ impl World {
         lock(&self.hosts[host].volume).clone()
     }
 
-    /// The slot and the epoch with which host 0 starts, and whether it votes; or its error.
+    /// The slot and the epoch with which host 0 starts, and whether it has a vote; or its error.
     fn try_start(&mut self) -> Result<(u64, u64, bool), String> {
         let content = self.content(0);
         self.start(0);
@@ -50,7 +50,9 @@ impl World {
         let error = self.hosts[0].error.take();
         self.crash(0, Crash::Process);
         self.mount(0, &content);
-        error.map_or(Ok((view.applied, view.epoch, view.votes)), |error| Err(error.to_string()))
+        error.map_or(Ok((view.applied, view.epoch, view.votes_from.is_some())), |error| {
+            Err(error.to_string())
+        })
     }
 
     /// Runs the restore or the recovery once.
@@ -215,7 +217,9 @@ impl World {
             expected = commands;
         }
 
-        // The majority of the first history returns, and calls host 0.
+        // The majority of the first history returns when host 0 serves, and calls it.
+        let has_started = self.run_until(RECOVERY_TIME, |world| world.hosts[0].view().votes);
+        assert!(has_started, "a fork does not start:\n{}", self.describe());
         (1..3).for_each(|host| self.start(host));
         self.run_for(10 * TIMEOUT);
         self.write_directly(1, 1);

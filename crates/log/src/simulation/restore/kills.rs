@@ -206,7 +206,8 @@ fn no_replica_starts_from_a_restore_that_was_killed_while_it_read_the_backup() {
     let env = world.tool(&volume);
     let mut watched = Watched { file: &file, volume, contents: vec![] };
     let machine = BoxedMachine::new(Ledger::default());
-    restore(&env, &alone(0), (&mut watched, BACKUP.as_ref()), machine).expect("it is a backup");
+    restore(&env, &alone(0), (&mut watched, BACKUP.as_ref()), &super::ask_nobody, machine)
+        .expect("it is a backup");
     assert!(!watched.contents.is_empty());
 
     for content in watched.contents {

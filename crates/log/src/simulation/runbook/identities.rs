@@ -121,7 +121,7 @@ impl Runbook<'_> {
         self.remove_namesakes(&twins);
     }
 
-    fn remove_namesakes(&mut self, hosts: &[usize]) {
+    pub(super) fn remove_namesakes(&mut self, hosts: &[usize]) {
         for host in hosts {
             self.world.crash(*host, Crash::Process);
             self.world.retire(*host);
