@@ -5,7 +5,6 @@ use crate::members::{folder, with_disks};
 use heardof_log::{Config, Entry, Error, Log, State};
 use heardof_test_support::wait_until;
 use serde::{Deserialize, Serialize};
-use std::collections::HashSet;
 use std::time::Duration;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -49,10 +48,13 @@ fn a_replica_that_differs_ends_until_it_has_an_empty_folder() {
     });
 }
 
+#[expect(clippy::disallowed_types, reason = "its random order is under test")]
+type Tickets = std::collections::HashSet<u32>;
+
 /// `apply` takes its order from a hash set.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Lottery {
-    tickets: HashSet<u32>,
+    tickets: Tickets,
     winners: Vec<u32>,
 }
 

@@ -3,8 +3,11 @@
 use super::*;
 use crate::encoding::encode_noting_buffers;
 use serde::de::DeserializeOwned;
-use std::collections::{BTreeMap, BinaryHeap, HashMap, HashSet, LinkedList, VecDeque};
+use std::collections::{BTreeMap, BinaryHeap, LinkedList, VecDeque};
 use std::sync::Arc;
+
+#[expect(clippy::disallowed_types, reason = "its random order is under test")]
+type Hashed<T> = std::collections::HashSet<T>;
 
 macro_rules! types {
     ($($item:item)*) => { $(#[derive(Serialize, Deserialize)] $item)* };
@@ -181,15 +184,15 @@ fn the_order_of_a_stored_list_counts_in_a_state() {
         differs(Vec::into_boxed_slice),
         differs(|list| (0, Some(Box::new(list)))),
         differs(|list| vec![vec![list]]),
-        differs(|list| HashSet::from([list])),
-        differs(|list| HashMap::from([("key", Flat { inner: Listed { list } })])),
+        differs(|list| Hashed::from([list])),
+        differs(|list| BTreeMap::from([("key", Flat { inner: Listed { list } })])),
     ];
     assert_eq!(all, [true; 7]);
 }
 
 #[test]
 fn the_order_of_a_hash_set_never_counts_in_a_state() {
-    type Set = HashSet<u32>;
+    type Set = Hashed<u32>;
     fn listed(set: &Set) -> Vec<u32> {
         set.iter().copied().collect()
     }
