@@ -160,7 +160,7 @@ fn a_log_that_has_abandoned_an_algorithm_opens_without_its_record() {
     logs[0].backup(folder.join("backup")).wait().unwrap();
     close(logs);
 
-    let builder = |config: &Config| Builder::new(config.clone()).ordering(brittle(PANICS_IN_INIT));
+    let builder = |config: &Config| consenting(config.clone()).ordering(brittle(PANICS_IN_INIT));
     let assert_opens =
         |config| close(vec![builder(config).open(Counters::default()).wait().unwrap()]);
     let first = configs[0].clone();
