@@ -94,7 +94,8 @@ impl<T> Cluster<T> {
     }
 
     pub fn builder(&self, id: usize) -> Builder {
-        (self.settings)(Builder::new(self.config(id)))
+        // Some samples have only a proof record, for a new cluster.
+        (self.settings)(Builder::new(self.config(id)).new_cluster())
     }
 
     /// The address of `a` for clients.
