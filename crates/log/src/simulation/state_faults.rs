@@ -382,7 +382,7 @@ mod tests {
     #[ignore = "slow"]
     fn a_majority_decides_which_store_stops() {
         reach("stores that diverge", 6, true, |world| world.deviate_alone(0));
-        reach("replicas that serve nothing", 6, true, |world| world.deviate_without_majority(1));
+        reach("replicas that serve nothing", 20, true, |world| world.deviate_without_majority(1));
     }
 
     #[test]
