@@ -135,6 +135,21 @@ impl World {
         before
     }
 
+    /// Restores host 0 of three stopped hosts, which then has to refuse its start.
+    fn restore_beside_majority(&mut self, file: Vec<u8>) {
+        // The old majority goes on, and calls the restored replica at the address of its lost
+        // member.
+        (1..3).for_each(|host| self.hosts[host].machine.is_foreign.set(true));
+        (1..3).for_each(|host| self.start(host));
+        self.write_directly(1, FIRST_NEW_ID - 2);
+        self.fork_with_kills(&forks::Source::Backup(file));
+        self.run_until(RECOVERY_TIME, |world| {
+            !world.hosts[0].is_running() || world.hosts[0].view().votes
+        });
+        let error = self.hosts[0].error.take();
+        assert!(matches!(error, Some(ReplicaError::ClusterRuns(_))), "two clusters run: {error:?}");
+    }
+
     /// Replaces a cluster of three by a restored one, with the same addresses and secret, while its
     /// old members keep coming back.
     pub(super) fn restore_among_old_members(&mut self) {
@@ -162,17 +177,7 @@ impl World {
             expected.push(id);
         };
 
-        // The old majority goes on, and calls the restored replica at the address of its lost
-        // member.
-        (1..3).for_each(|host| self.hosts[host].machine.is_foreign.set(true));
-        (1..3).for_each(|host| self.start(host));
-        self.write_directly(1, FIRST_NEW_ID - 2);
-        self.fork_with_kills(&forks::Source::Backup(file));
-        self.run_until(RECOVERY_TIME, |world| {
-            !world.hosts[0].is_running() || world.hosts[0].view().votes
-        });
-        let error = self.hosts[0].error.take();
-        assert!(matches!(error, Some(ReplicaError::ClusterRuns(_))), "two clusters run: {error:?}");
+        self.restore_beside_majority(file);
 
         // It starts beside a minority. The rest of the old majority returns afterwards.
         self.crash(2, Crash::Process);
