@@ -13,6 +13,7 @@ use heardof_drivers::terminal::print_event;
 use heardof_drivers::typed::default_input;
 use heardof_net::cluster::assumed_predicates;
 use heardof_net::{Cluster, Ending, Event, Options, Outcome, Recovery, TransportKind};
+use heardof_net::{consent, directory};
 use heardof_node::Output;
 use rustls::pki_types::ServerName;
 use serde_json::json;
@@ -26,7 +27,10 @@ pub(crate) fn assumed(entry: &Entry) -> Vec<String> {
 
 /// The cluster file, if it fits the algorithm and the arguments.
 fn cluster_of(entry: &Entry, args: &args::Run) -> Result<Cluster, Failure> {
-    let cluster = Cluster::read(&args.cluster)?;
+    let mut cluster = Cluster::read(&args.cluster)?;
+    if args.insecure {
+        cluster.protection = heardof_net::Protection::Waived;
+    }
     cluster.accepts(entry.machine.algorithm(), cluster.recovery == Some(Recovery::Disk))?;
     if args.id >= cluster.n() {
         let message = format!(
@@ -38,6 +42,31 @@ fn cluster_of(entry: &Entry, args: &args::Run) -> Result<Cluster, Failure> {
         return Err(Failure::usage(message));
     }
     Ok(cluster)
+}
+
+/// Refuses a start that may have forgotten the votes of an earlier one. The peers may have exited
+/// or forgotten them too, so only the operator can know.
+fn check_storage(cluster: &Cluster, args: &args::Run) -> Result<(), Failure> {
+    let has_consent = args.new_cluster || consent::is_in_environment();
+    match (&args.storage, cluster.recovery) {
+        (None, Some(Recovery::None)) if !args.in_memory => Err(Failure::usage(format!(
+            "expected --storage FOLDER, with recovery = \"disk\" in {}; or --in-memory, for a \
+             process that is never started again",
+            args.cluster.display()
+        ))),
+        (Some(folder), Some(Recovery::Disk))
+            if !has_consent && !directory(folder).log_path(Pid::new(args.id)).exists() =>
+        {
+            Err(Failure::usage(format!(
+                "{} has no state of p{}. If the process has run before, start it with its folder: \
+                 check the path and the mounts. If this is its first start, add --new-cluster",
+                std::path::absolute(folder).as_ref().unwrap_or(folder).display(),
+                args.id
+            )))
+        }
+        // The driver refuses a folder that does not fit the cluster file.
+        _ => Ok(()),
+    }
 }
 
 pub(crate) fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Failure> {
@@ -59,6 +88,8 @@ pub(crate) fn run(registry: &Registry, args: &args::Run) -> Result<Verdict, Fail
         let checked = limits.check(Inflow::Input, &value);
         checked.map_err(|why| Failure::usage(format!("--input {input}: {why}")))?;
     }
+
+    check_storage(&cluster, args)?;
 
     let mut options = Options::new(entry.fingerprint);
     (options.trace, options.storage) = (args.trace.clone(), args.storage.clone());
@@ -187,12 +218,6 @@ pub(crate) fn certificates(args: &args::Certificates) -> Result<Verdict, Failure
     let has = |file| cluster.certificates.join(file).exists();
 
     if args.renew {
-        if !has("ca.key") {
-            return Err(Failure::usage(format!(
-                "--renew: {folder} has no ca.key; copy it there. If it is lost, or release 0.1.4 \
-                 has discarded it, see `heardof manual store-access#replace-the-authority`"
-            )));
-        }
         issuance.renew(&cluster)?;
         println!("{folder}: renewed two files for each process, such as p0.pem and p0.key");
     } else if has(heardof_net::AUTHORITY) && has("signers.pem") {
@@ -215,7 +240,11 @@ pub(crate) fn certificates(args: &args::Certificates) -> Result<Verdict, Failure
         );
     }
 
-    println!("the certificates are {issuance} (--days); store ca.key offline, for --renew");
+    let key = heardof_net::authority_key(&cluster.certificates);
+    println!(
+        "the certificates are {issuance} (--days); store {} offline, for --renew",
+        key.display()
+    );
     Ok(Verdict::Holds)
 }
 

@@ -55,11 +55,22 @@ impl Builder {
         Builder { start, ..self }
     }
 
-    /// Confirms that this member has no [data directory](Config::storage), so that acknowledged
-    /// writes are lost if a majority stops. Otherwise such a member warns with the event
-    /// `no_storage`. With a data directory this has no effect.
+    /// Lets this member start without a [data directory](Config::storage). **Acknowledged writes are
+    /// lost if a majority stops.** A member that has voted with a directory exits instead. With a
+    /// data directory this has no effect.
     pub fn in_memory(mut self) -> Builder {
         self.settings.is_in_memory = true;
+        self
+    }
+
+    /// Consents to found a cluster if all members have empty data directories. Without the consent
+    /// of any member they wait, because they may have the wrong directories. The environment
+    /// variable `HEARDOF_NEW_CLUSTER=1` does the same.
+    ///
+    /// **Call it only for the first start**, for example behind a flag. A restart and the
+    /// replacement of a disk need no consent, and neither does a cluster in memory.
+    pub fn new_cluster(mut self) -> Builder {
+        self.settings.is_new_cluster = true;
         self
     }
 
@@ -84,15 +95,14 @@ impl Builder {
 
     /// Compares the preferred ordering with the file that `heardof prove FILE --record` has written:
     /// `proof(include_bytes!("algorithm.proof"))`. The replica does not start if the algorithm has
-    /// changed since, or is not proved. Without a record it starts, warns with the event `unproved`,
-    /// and sets [`Health::is_unproved`](crate::Health::is_unproved). The algorithms of the catalogue
-    /// need none.
+    /// changed since, is not proved, or has no record. The algorithms of the catalogue need none. A
+    /// stored log that the algorithm already orders opens without one, and warns with `unproved`.
     pub fn proof(mut self, record: impl AsRef<[u8]>) -> Builder {
         self.settings.orderings.set_record(record.as_ref());
         self
     }
 
-    /// With `true`, a [proof record](Builder::proof) that does not cover the algorithm is only a
+    /// With `true`, an algorithm that no [proof record](Builder::proof) covers is only a
     /// warning. This is for experiments: a wrong algorithm can lose writes.
     pub fn allow_unproved(mut self, is_allowed: bool) -> Builder {
         self.settings.orderings.allows_unproved = is_allowed;
@@ -187,7 +197,9 @@ impl Builder {
     ///
     /// The limit does not apply to a client that has a kept request. Another one that begins above
     /// the sequence number 0 has twice the limit. Each command carries the limit of its proposer,
-    /// so replicas may differ; until the [formats](crate::Formats) are final, it has no effect.
+    /// so replicas may differ.
+    ///
+    /// A replica also remembers as many clients that count up after their lifetime has ended.
     pub fn max_request_keys(mut self, keys: usize) -> Builder {
         self.settings.max_request_keys = keys.max(1);
         self
@@ -228,6 +240,14 @@ impl Builder {
         self
     }
 
+    /// Starts this replica although others could read or change its data: beyond loopback without
+    /// [TLS](Config::certificates) or without credentials for clients, with a key that all users can
+    /// read, or beside the authority's key. `HEARDOF_INSECURE=1` in the environment does the same.
+    pub fn insecure(mut self) -> Builder {
+        self.settings.protection = heardof_net::Protection::Waived;
+        self
+    }
+
     /// Lets the certificates with these DNS names act as an [operator](crate::admin), for example
     /// `operators(["backup.example.com"])`. Of the other certificates that the authority has signed,
     /// only those of replicas may. Give all replicas the same names.
@@ -255,7 +275,8 @@ impl Builder {
     /// content of the backup afterwards.
     ///
     /// # Errors
-    /// If the backup is damaged or of another state machine, or the replica has data already.
+    /// If the backup is damaged or of another state machine, or the replica has data already. Also
+    /// if a majority of the old members still runs, and one of them has this replica's address.
     pub fn restore<S: Replicated>(
         self,
         file: impl AsRef<Path>,
@@ -298,7 +319,8 @@ impl Builder {
         machine: BoxedMachine<'_>,
     ) -> Result<Restored, RestoreError> {
         let env = Environment::os();
-        crate::run::restore(&env, &self.settings, (crate::backup::open(&env, path)?, path), machine)
+        let file = (crate::backup::open(&env, path)?, path);
+        crate::run::restore(&env, &self.settings, file, &crate::run::ask_replicas, machine)
     }
 
     /// Starts the replica of a log that begins with this state, as [`Log::start`] does.
@@ -356,8 +378,8 @@ impl Builder {
     /// interrupted, until this function is called again.
     ///
     /// # Errors
-    /// If the directory has no log of this replica, is in use, or cannot be written. Also those of
-    /// [`recover_with`](Builder::recover_with).
+    /// If the directory has no log of this replica, is in use, or cannot be written, or if a
+    /// majority of the members still runs. Also those of [`recover_with`](Builder::recover_with).
     pub fn recover_machine<S: StateMachine>(
         self,
         copies: Copies,

@@ -2,6 +2,7 @@
 
 mod admission;
 mod inspection;
+mod old_cluster;
 mod recovery;
 mod restore;
 mod salvage;
@@ -15,6 +16,7 @@ pub use inspection::Inspection;
 pub(crate) use inspection::inspect;
 #[cfg(test)]
 pub(crate) use inspection::inspect_in;
+pub(crate) use old_cluster::ask_replicas;
 pub use recovery::Copies;
 pub(crate) use recovery::recover;
 #[cfg(any(test, feature = "testing"))]
@@ -24,16 +26,20 @@ pub use restore::{RestoreError, Restored};
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use skip::Skip;
 
+use crate::config::exposure;
 use crate::config::settings::Settings;
+use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::machine::InnerMachine;
 use crate::machine::Milestone;
 use crate::operation::CloseOnDrop;
 use crate::platform::environment::Environment;
 use crate::server::{Beginning, Ending, Parts, Segmented, Server};
-use crate::{Config, Event, Location, Members, Protocol, Setup, StateMachine};
+use crate::{Event, Location, Members, Protocol, Setup, StateMachine};
 use heardof_core::Pid;
-use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind, serve_on};
+use heardof_net::{
+    Address, Cluster, NetError, Protection, Scheduler, Served, TransportKind, serve_on,
+};
 
 /// How a replica enters the cluster.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -48,7 +54,7 @@ pub enum Start {
 }
 
 /// Replicates `machine` for clients that speak `protocol`, until this replica is removed from the
-/// others, or [asked to end](Config::ends). [`Builder::run`](crate::Builder::run) also joins a
+/// others, or [asked to end](crate::Config::ends). [`Builder::run`](crate::Builder::run) also joins a
 /// cluster, and has further settings.
 ///
 /// A sum that any number of clients add to, a number a line:
@@ -91,7 +97,7 @@ pub enum Start {
 /// let addresses = |port: u16| (port..port + 3).map(|port| ([127, 0, 0, 1], port).into()).collect();
 /// let mut setup = Setup::new(0, addresses(7100), addresses(7200));
 /// setup.storage = Some("data".into());
-/// heardof_log::run(&setup, Sum::default(), Lines)?;
+/// heardof_log::run(&setup, Sum::default(), Lines)?; // The first start needs HEARDOF_NEW_CLUSTER=1.
 /// # Ok::<(), heardof_log::NetError>(())
 /// ```
 ///
@@ -111,6 +117,11 @@ pub(crate) fn serve<S: StateMachine, F: Protocol>(
     machine: S,
     protocol: F,
 ) -> Result<Served, NetError> {
+    if !protocol.authenticates_clients() {
+        exposure::check_tls(config, None)
+            .and_then(|()| exposure::check_open_protocol(config))
+            .map_err(|why| ReplicaError::Config(why).into_public("configuration"))?;
+    }
     let admission = Admission::ask(&Environment::os(), config, start)
         .map_err(|error| error.into_public("configuration"))?;
     let served = Scheduler::block_on(async |scheduler| {
@@ -152,6 +163,9 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
     let _operations = CloseOnDrop(&config.control);
     config.listen.check(own).map_err(ReplicaError::Config)?;
     config.orderings.check().map_err(ReplicaError::Config)?;
+    // A refusal creates no directory.
+    let has_log = || config.storage.as_ref().is_some_and(|directory| Disk::exists(env, directory));
+    config.orderings.check_recorded(|_| has_log()).map_err(ReplicaError::Config)?;
     if let Some(why) = config.orderings.preferred.unproved() {
         config.events.emit(&Event::warn(crate::events::UNPROVED).with("why", why));
     }
@@ -159,7 +173,7 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
         config.events.emit(&Event::warn("outdated_proof").with("why", why));
     }
     if config.storage.is_none() && !config.is_in_memory && admission.start == Start::Member {
-        config.events.emit(&crate::config::storage_warning());
+        return Err(ReplicaError::NoStorage);
     }
     let report_removal = |error: &ReplicaError| {
         if matches!(error, ReplicaError::Removed) {
@@ -169,12 +183,14 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
 
     let (replica, disk, mut members) =
         admission.open(config, machine).inspect_err(report_removal)?;
+    config
+        .orderings
+        .check_recorded(|id| replica.chain.has_run(id))
+        .map_err(ReplicaError::Config)?;
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);
-    let mut directory = admission.directory(config, &parts.0)?;
-    config
-        .access_warning(config.listen.clients.as_ref().unwrap_or(&own.clients))
-        .inspect(|warning| config.events.emit(warning));
+    let mut directory = admission.directory(config, &mut parts.0, &members)?;
+    exposure::warning(config).inspect(|warning| config.events.emit(warning));
     let mut beginning = Beginning::Start;
     loop {
         let mut cluster = cluster(config, &mut members, me, own)?;
@@ -217,7 +233,7 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
 /// The cluster of an epoch. A learner adds itself to the members, for it listens at its addresses,
 /// too.
 fn cluster(
-    config: &Config,
+    config: &Settings,
     members: &mut Members,
     me: Pid,
     own: &Location,
@@ -230,6 +246,10 @@ fn cluster(
         (cluster.transport, cluster.certificates) = (TransportKind::Tls, folder.clone());
         cluster.holders =
             members.list.iter().map(|member| config.certificate_holder(member.peer)).collect();
+        cluster.protection = config.protection;
+    } else {
+        // These addresses are identities. The admission has checked the real ones.
+        cluster.protection = Protection::Waived;
     }
     Ok(cluster)
 }

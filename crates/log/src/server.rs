@@ -15,6 +15,7 @@
 //! | `service` | the steps of a turn, as the node calls them |
 //! | `clients`, `protocol` | connections and their limits; what a protocol may ask of the replica |
 //! | `peers`, `redial`, `dispatch` | the links to the other replicas; when one is given up; the handler of each message |
+//! | `authentication`, `dismissal` | the proofs of the secret; what the certificate of a removed member is told |
 //! | `scout` | asks at configured addresses that are not those of members |
 //! | `heartbeats`, `peer_table` | asks the others how far they are; keeps their reports |
 //! | `timing`, `topology`, `comparison` | how long they take; which of them reach each other; whether they have the same state |
@@ -25,6 +26,7 @@
 //! | `serving`, `transfer` | serves replicas that are behind; streams a state |
 //! | `reads` | sends and answers the questions of reads |
 //! | `startup` | asks whether an earlier incarnation of a replica without stored votes may have voted |
+//! | `consent`, `probation` | whether empty directories may found a cluster; when a moved or restored one votes |
 //! | `founders` | compares the initial state of a replica without data with that of the cluster |
 //! | `identity` | gives the cluster its identity, and checks the identity and the history of every other replica |
 //! | `membership`, `joining` | which replicas there are, and how this one becomes one of them |
@@ -33,11 +35,14 @@
 //! | `operations`, `renewal` | transfers of the leadership, snapshots on demand, backups; new and expiring certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
 
+mod authentication;
 mod catch_up;
 mod clients;
 mod clocks;
 mod command_versions;
 mod comparison;
+mod consent;
+mod dismissal;
 mod dispatch;
 mod events;
 mod fetching;
@@ -52,6 +57,7 @@ mod membership;
 mod operations;
 mod peer_table;
 mod peers;
+mod probation;
 mod programs;
 mod protocol;
 mod readiness;
@@ -70,6 +76,7 @@ mod transfer;
 mod warm_up;
 
 pub use crate::metrics::Figures;
+use authentication::Authentication;
 use catch_up::CatchUp;
 use clients::connections::{Connection, Connections, Flow, WAITING};
 use clients::embedded::Sessions;
@@ -79,7 +86,7 @@ use clients::waiting::Waiting;
 use clocks::Clocks;
 use command_versions::CommandVersions;
 use comparison::Comparison;
-pub use dispatch::is_equal;
+use consent::Consent;
 use events::Events;
 use formats::Negotiation;
 use founders::FoundingReports;
@@ -90,6 +97,7 @@ use membership::Changes;
 use operations::Operations;
 use peer_table::PeerTable;
 use peers::Peers;
+use probation::Evidence;
 use programs::Programs;
 pub use protocol::{Embedded, Protocol, ReplicaHandle, Requests, Wait, Wake};
 use reads::UnansweredPolls;
@@ -115,6 +123,7 @@ use crate::events::Event;
 use crate::machine::{InnerMachine, Milestone, TurnStep};
 use crate::message::Side;
 use crate::meters::Stopwatch;
+use crate::obstacle::Obstacle;
 use crate::ordering::Orderings;
 use crate::ordering::fallback::Fallback;
 use crate::ordering::handover::Handover;
@@ -171,6 +180,7 @@ pub(crate) struct Server<S, F: Protocol> {
 
     // The other replicas.
     peers: Peers,
+    authentication: Authentication,
     table: PeerTable,
     heartbeats: Schedule,
     scout: Scout,
@@ -189,6 +199,8 @@ pub(crate) struct Server<S, F: Protocol> {
     // Its place among them.
     /// What they have answered to a replica without stored votes.
     startup: Startup,
+    consent: Consent,
+    evidence: Evidence,
     acceptance: Acceptance,
     founders: FoundingReports,
     joining: Joining,
@@ -239,8 +251,16 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             Beginning::ChangeOfMembers | Beginning::OlderCopy => WarmUp::after_change_of_members(),
         };
         Server {
+            comparison: Comparison::new(env, config, &mut replica),
             operations: Operations::new(config),
             operators: Operators::new(config),
+            authentication: Authentication::new(
+                &config.secret,
+                replica.incarnation(),
+                n,
+                config.certificates.is_some(),
+                replica.is_learner(),
+            ),
             scout: Scout::new(config, &directory, &members),
             rivals: Rivals::default(),
             clocks: Clocks::default(),
@@ -255,6 +275,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             formats: Negotiation::new(n, replica.membership.formats(), config.hold),
             changes: Changes::new(&replica, disk.is_some()),
             startup: Startup::new(me.index() as u16, replica.life(), n),
+            consent: Consent::new(env, config),
+            evidence: Evidence::new(env, config),
             founders: FoundingReports::default(),
             programs: Programs::new(replica.machine().program().is_some()),
             timing: Timing::new(config.timeout, me, n, replica.place().1),
@@ -267,7 +289,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             stopwatch: Stopwatch::new(config.meters.clone()),
             members,
             heartbeats: Schedule::default(),
-            comparison: Comparison::default(),
             outgoing: Outgoing::new(config, spool),
             catch_up: CatchUp::new(me.index(), n),
             embedded: None,
@@ -362,6 +383,13 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     /// Writes what a turn has produced to the connections.
     pub(crate) fn write_to(&mut self, clients: &mut impl Network) {
+        // No step of the writing uses it, except through the guard.
+        let mut authentication = std::mem::take(&mut self.authentication);
+        self.write_guarded(&mut authentication.guard(clients, self.now));
+        self.authentication = authentication;
+    }
+
+    fn write_guarded(&mut self, clients: &mut impl Network) {
         self.begin_embedded(clients);
         self.connections.update_overflow(clients);
         self.answer_clients(clients);
@@ -512,7 +540,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let connection = all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
             let flow = || Flow::new(client, sessions, replica);
-            let Some(identified) = connection.identified(bytes, peers, flow) else {
+            let trust = self.authentication.first_trust();
+            let Some(identified) = connection.identified(bytes, peers, trust, flow) else {
                 operators.refuse(client).inspect(|event| events.emit(event));
                 return None;
             };
@@ -533,6 +562,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         if shutdown.is_draining() || overflow.contains(&client) && !protocol.is_health_check(bytes)
         {
             return Some(0);
+        }
+        if let Some(slot) = replica.dispute().filter(|_| !protocol.is_health_check(bytes)) {
+            out.push((client, protocol.refusal(&Obstacle::Dispute { slot }.to_string())));
+            return None;
         }
         let mut handle = Handle {
             replica,

@@ -1,11 +1,11 @@
 //! Real replicas whose algorithm stalls, halts or panics after a few entries.
 
-use crate::cluster::{Command, Counters, add, configs};
+use crate::cluster::{Command, Counters, add, configs, consenting};
 use crate::members::{folder, with_disks};
 use brittle::{Brittle, Flaw};
 use heardof_algorithms::StableLog;
 use heardof_log::admin::{Access, Admin};
-use heardof_log::{Batches, Builder, Config, Log, OperationError, Ordering};
+use heardof_log::{Batches, Config, Log, OperationError, Ordering};
 use heardof_test_support::wait_until;
 use std::time::Duration;
 
@@ -99,7 +99,9 @@ fn impatient(mut configs: Vec<Config>) -> Vec<Config> {
 }
 
 fn open(configs: &[Config], ordering: &Ordering) -> Vec<Log<Counters>> {
-    let builder = |config: &Config| Builder::new(config.clone()).ordering(ordering.clone());
+    let builder = |config: &Config| {
+        consenting(config.clone()).ordering(ordering.clone()).allow_unproved(true)
+    };
     let opening: Vec<_> = configs.iter().map(|of| builder(of).open(Counters::default())).collect();
     opening.into_iter().map(|log| log.wait().unwrap()).collect()
 }
@@ -146,6 +148,29 @@ fn the_log_goes_on_with_the_slots_after_each_kind_of_failure() {
         assert_eq!(logs[0].metrics().get("ordering_abandoned"), Some(1));
         close(logs);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_log_that_has_abandoned_an_algorithm_opens_without_its_record() {
+    let folder = folder("abandoned-unrecorded");
+    let mut configs = impatient(with_disks(1, &folder));
+    let logs = open(&configs, &brittle(PANICS_IN_INIT));
+    await_ordering(&logs, "slots", Some("panic"));
+    logs[0].backup(folder.join("backup")).wait().unwrap();
+    close(logs);
+
+    let builder = |config: &Config| consenting(config.clone()).ordering(brittle(PANICS_IN_INIT));
+    let assert_opens =
+        |config| close(vec![builder(config).open(Counters::default()).wait().unwrap()]);
+    let first = configs[0].clone();
+    assert_opens(&first);
+    builder(&first).recover(Counters::default()).unwrap();
+    assert_opens(&first);
+
+    configs[0].storage = Some(folder.join("restored"));
+    builder(&configs[0]).restore(folder.join("backup"), Counters::default()).unwrap();
+    assert_opens(&configs[0]);
 }
 
 #[test]
@@ -199,7 +224,7 @@ fn a_recovery_keeps_what_a_failed_algorithm_has_committed_at_any_member() {
         close(logs);
 
         let copies = heardof_log::Copies::new(configs.iter().filter_map(|of| of.storage.clone()));
-        let builder = Builder::new(configs[2].clone()).ordering(ordering);
+        let builder = consenting(configs[2].clone()).ordering(ordering);
         builder.recover_with(copies, Counters::default()).unwrap();
         let logs = open(&configs[2..], &Ordering::slots());
         // The command without an answer may have been committed.

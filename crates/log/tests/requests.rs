@@ -1,8 +1,8 @@
 //! Deadlines, and request ids.
 
-use crate::cluster::{Command, Counters, add, configs, open};
-use heardof_log::{Answers, Builder, Entry, Error, Formats, Log, RequestError, RequestId, State};
-use heardof_test_support::wait_until;
+use crate::cluster::{Command, Counters, add, configs, consenting, open, open_log};
+use heardof_log::{Answers, Entry, Error, Formats, Log, RequestError, RequestId, State};
+use heardof_test_support::{deliberate_delay, wait_until};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -17,6 +17,7 @@ fn a_retry_gets_the_first_answer_at_any_replica() {
     assert_eq!(add_once(&logs[1], &id.next(), 5), Ok(10));
     assert_eq!([0, 1, 2].map(|k| add_once(&logs[k], &id, 5)), [Ok(5), Ok(5), Ok(5)]);
     assert_eq!(add_once(&logs[2], &id, 6), Err(RequestError::IdReused));
+    assert!(!RequestError::IdReused.is_not_executed(), "another program may have written it");
     assert_eq!(add_once(&logs[0], &RequestId::new(&id.client, RequestId::WINDOW), 1), Ok(11));
     assert_eq!(add_once(&logs[0], &id, 5), Err(RequestError::TooOld));
 
@@ -51,8 +52,7 @@ fn a_retry_gets_the_first_answer_at_any_replica() {
 #[test]
 fn the_proposer_s_limit_on_keys_applies_at_all_replicas() {
     let limits = configs(2).into_iter().zip([2, 3]);
-    let open =
-        |(config, keys)| Builder::new(config).max_request_keys(keys).open(Counters::default());
+    let open = |(config, keys)| consenting(config).max_request_keys(keys).open(Counters::default());
     let opening = Vec::from_iter(limits.map(open));
     let logs = Vec::from_iter(opening.into_iter().map(|log| log.wait().expect("it takes part")));
     wait_until("the formats are final", || {
@@ -114,11 +114,45 @@ impl<const KEEPS: bool> State for Sum<KEEPS> {
     }
 }
 
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Brief(u64);
+
+impl State for Brief {
+    type Command = ();
+    type Answer = u64;
+    const ANSWERS: Answers<u64> = Answers::kept_for(Duration::from_secs(1));
+    fn apply(&mut self, (): (), _: &Entry) -> u64 {
+        self.0 += 1;
+        self.0
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn idle_time_uses_up_a_key_and_downtime_does_not() {
+    let config = crate::members::with_disks(1, &crate::members::folder("in-service")).remove(0);
+    let submit_both = |log: &Log<Brief>| {
+        [("key", 0), ("till", 7)]
+            .map(|(name, k)| log.submit_once(&RequestId::new(name, k), ()).wait())
+    };
+    let outlast = || deliberate_delay(Duration::from_millis(2500));
+
+    let log = open_log(config.clone()).wait().expect("it takes part");
+    assert_eq!(submit_both(&log), [Ok(1), Ok(2)]);
+    log.close().wait().expect("it ends");
+    outlast();
+
+    let log = open_log(config).wait().expect("it takes part");
+    assert_eq!(submit_both(&log), [Ok(1), Ok(2)]);
+    outlast();
+    assert_eq!(submit_both(&log), [Ok(3), Ok(2)]);
+}
+
 #[test]
 fn ids_expire_and_stop_a_program_that_keeps_no_answers() {
     let (configs, id) = (configs(3), RequestId::new("a", 0));
-    let keeping = [0, 1].map(|k| Log::<Sum<true>>::open(configs[k].clone()));
-    let other = Log::<Sum<false>>::open(configs[2].clone()).wait().expect("it takes part");
+    let keeping = [0, 1].map(|k| open_log::<Sum<true>>(configs[k].clone()));
+    let other = open_log::<Sum<false>>(configs[2].clone()).wait().expect("it takes part");
     let keeping = keeping.map(|log| log.wait().expect("it takes part"));
     assert!(
         matches!(other.submit_once(&id, ()).wait(), Err(RequestError::NotExecuted(Error::Refused(why))) if why.to_string().contains("ANSWERS"))

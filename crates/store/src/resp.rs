@@ -43,6 +43,10 @@ const LONGEST: usize = 2 * MAX_COMMAND;
 impl Protocol for Resp {
     type Connection = Speaker;
 
+    fn authenticates_clients(&self) -> bool {
+        !self.0.is_empty()
+    }
+
     fn hear(
         &mut self,
         speaker: &mut Speaker,
@@ -106,6 +110,10 @@ impl Protocol for Resp {
         let line = bytes.split(|byte| *byte == b'\r' || *byte == b'\n').next().unwrap_or_default();
         let words: Vec<&[u8]> = line.splitn(4, |byte| *byte == b' ').collect();
         matches!(words[..], [_, path, version] if path.starts_with(b"/") && version.starts_with(b"HTTP/"))
+    }
+
+    fn refusal(&self, why: &str) -> Vec<u8> {
+        format!("-CLUSTERDOWN {why}\r\n").into()
     }
 
     fn waits<'a>(&self, speaker: &'a Speaker) -> Option<Wait<'a>> {

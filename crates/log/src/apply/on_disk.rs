@@ -7,7 +7,7 @@
 //! | record | value |
 //! |---|---|
 //! | `head 1` | a [`Position`] |
-//! | `client NAME` | the completed requests of that client |
+//! | `client NAME` | the completed or retained requests of that client |
 //!
 //! A snapshot for another replica is `HOD1 │ version 2 │ what the state writes`.
 
@@ -263,6 +263,10 @@ impl<D: DiskState> Executor for Stored<D> {
 
     fn has_commit(&self) -> bool {
         self.has_records
+    }
+
+    fn set_events(&mut self, events: crate::events::EventSink) {
+        self.state.0.set_reporter(Box::new(move |event| events.emit(event)));
     }
 
     fn ignores_initial_state(&self) -> bool {

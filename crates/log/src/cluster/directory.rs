@@ -149,10 +149,27 @@ pub(crate) fn holder(identity: SocketAddr) -> String {
     )
 }
 
+/// The identity whose [`holder`] has this name.
+pub(crate) fn identity_of_holder(name: &str) -> Option<SocketAddr> {
+    let address = name.strip_prefix("replica-")?.strip_suffix(".heardof-store")?;
+    let (host, port) = address.rsplit_once('-')?;
+
+    let dotted = host.replace('-', ".");
+    let forms = [
+        format!("{dotted}:{port}"),
+        format!("[{}]:{port}", dotted.replacen("..ffff.", "::ffff:", 1)),
+        format!("[{}]:{port}", host.replace('-', ":")),
+    ];
+    forms.iter().find_map(|form| form.parse().ok())
+}
+
 /// The locations that do not follow from the members.
 #[derive(Default)]
 pub(crate) struct Directory {
     known: BTreeMap<SocketAddr, Location>,
+    /// What was known before this start.
+    earlier: BTreeMap<SocketAddr, Location>,
+    is_storing_suspended: bool,
     given: Vec<Location>,
     /// The client address that this replica was told to join.
     contact: Option<Address>,
@@ -194,6 +211,7 @@ impl Directory {
             let read = files.read(&path).and_then(|bytes| bytes.map_or(Ok(()), parse));
             read.map_err(|error| NetError::File { path: path.clone(), error })?;
             directory.file = Some((files.clone(), path));
+            directory.earlier = directory.known.clone();
         }
         let before = std::mem::replace(&mut directory.given, given.clone());
         given
@@ -222,15 +240,30 @@ impl Directory {
 
     /// Writes the file, if there is anything to remember.
     pub(crate) fn store(&self) -> io::Result<()> {
-        let Some((files, path)) = self.file.as_ref().filter(|_| !self.known.is_empty()) else {
-            return Ok(());
-        };
+        let is_due = !self.known.is_empty() && !self.is_storing_suspended;
+        let Some((files, path)) = self.file.as_ref().filter(|_| is_due) else { return Ok(()) };
         let given = self.given.iter().map(|location| format!("given {location}\n"));
         let known = self.known.values().map(|location| format!("known {location}\n"));
         files.replace(
             path,
             format!("{FORMAT}\n{}", given.chain(known).collect::<String>()).as_bytes(),
         )
+    }
+
+    /// The file keeps the addresses from before this start.
+    pub(crate) fn suspend_storing(&mut self) {
+        self.is_storing_suspended = true;
+    }
+
+    /// Returns whether storing was suspended.
+    pub(crate) fn resume_storing(&mut self) -> bool {
+        std::mem::take(&mut self.is_storing_suspended)
+    }
+
+    /// Whether a member has another peer address than before this start.
+    pub(crate) fn has_moved(&self, member: &Member) -> bool {
+        let earlier = self.earlier.get(&member.peer).cloned().or_else(|| Location::of(member));
+        earlier.zip(self.locate(member)).is_some_and(|(earlier, now)| earlier.peers != now.peers)
     }
 
     pub(crate) fn set_contact(&mut self, contact: Address) {
@@ -275,6 +308,15 @@ impl Directory {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_certificate_leads_back_to_its_identity() {
+        for name in
+            ["a", "DB-One.example", "10.0.0.7:1", "[::1]:2", "[fd00::]:3", "[::ffff:1.2.3.4]:5"]
+        {
+            assert_eq!(identity_of_holder(&holder(identity(name))), Some(identity(name)), "{name}");
+        }
+    }
 
     #[test]
     fn a_learned_address_counts_until_the_configuration_changes() {

@@ -12,6 +12,7 @@ use crate::program_id::ProgramId;
 use crate::remedies::Remedies;
 use crate::replica::RETAINED;
 use crate::{Address, Config, Location, Release};
+use heardof_net::Protection;
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -39,10 +40,13 @@ pub(crate) struct Settings {
     pub(crate) has_large_journals: bool,
     /// The program has chosen to run without a data directory.
     pub(crate) is_in_memory: bool,
+    /// The operator consents to found a cluster from empty data directories.
+    pub(crate) is_new_cluster: bool,
     /// `None`: the executable and the type of the state identify the program.
     pub(crate) program: Option<ProgramId>,
     pub(crate) remedies: Remedies,
     pub(crate) listen: Listen,
+    pub(crate) protection: Protection,
     /// The DNS names of further certificates that may act as an operator.
     pub(crate) operators: Vec<String>,
     pub(crate) orderings: Orderings,
@@ -102,9 +106,11 @@ impl From<Config> for Settings {
             transfer_share: DEFAULT_TRANSFER_SHARE,
             has_large_journals: false,
             is_in_memory: false,
+            is_new_cluster: heardof_net::consent::is_in_environment(),
             program: None,
             remedies: Remedies::default(),
             listen: Listen::default(),
+            protection: Protection::default(),
             operators: vec![],
             orderings: Orderings::default(),
             hold: None,

@@ -38,6 +38,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
         let formats = self.negotiate_formats();
         self.review_acceptance();
+        self.review_probation();
         self.clocks.take_events().for_each(|event| self.events.emit(&event));
 
         let replicas = self.progress();
@@ -66,12 +67,17 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             other => other,
         });
         let obstacle = self.renewal.has_expired().then_some(Obstacle::Certificate).or(obstacle);
+        let dispute = self.replica.dispute();
+        let obstacle = dispute.map(|slot| Obstacle::Dispute { slot }).or(obstacle);
         self.events.report_wait(self.now, obstacle.as_ref());
         // The watchdog has logged this one.
         let obstacle = obstacle.or(self.replica.activity().is_overdue().then_some(Obstacle::Turn));
         let is_ready = obstacle.is_none();
         if is_ready {
             self.acceptance.note_ready();
+            if self.peers.directory.resume_storing() {
+                self.store_directory();
+            }
         }
 
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
@@ -89,6 +95,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             replicas: replicas.into(),
             verified,
             differing,
+            dispute,
             cluster,
             formats,
             versions: self.survey_versions(),
@@ -219,6 +226,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         }
         if let Some(name) = self.identity.remnant(self.now) {
             return Some(Obstacle::Remnant(name.into()));
+        }
+        if let Some(obstacle) = self.consent_obstacle().or_else(|| self.probation_obstacle()) {
+            return Some(obstacle);
         }
 
         let n = self.replica.place().1;

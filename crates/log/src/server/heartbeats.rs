@@ -53,7 +53,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             // The program has found it between two commands.
             self.replica.fail_machine(MachineStep::Apply { slot: self.replica.applied() });
         }
-        self.compare_states();
+        self.compare_states(clients);
         self.expire_request();
         self.propose_charter();
         let seconds = self.env.system.unix_time() / 1000;
@@ -170,6 +170,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Answers a replica or an operator. `None`: it has called the earlier address of another
     /// replica.
     pub(super) fn answer_heartbeat(&mut self, from: ClientId, beat: &Heartbeat) -> Option<()> {
+        self.look_for_running_cluster(beat);
         if let Some(Connection::Called) = self.connections.all.get(&from) {
             return self.hear_scout(from, beat);
         }

@@ -49,6 +49,7 @@ struct Contact {
     /// Why it does not take this replica for the member of its name.
     doubt: Option<Doubt>,
     is_voteless: bool,
+    has_directory: bool,
     /// What its wall clock has shown at that time.
     clock: Option<(WallTime, u64)>,
     report: Option<Sender>,
@@ -76,6 +77,8 @@ struct Contact {
 #[derive(Clone, Copy)]
 struct Question {
     sent_at: u64,
+    /// Later than that, if it has waited for the proof of the secret.
+    left_at: u64,
     /// How many slots were applied here then.
     applied: u64,
 }
@@ -101,7 +104,12 @@ impl PeerTable {
 
     /// A heartbeat leaves while so many slots are applied here.
     pub(super) fn note_question(&mut self, who: usize, applied: u64, now: u64) {
-        self.contacts[who].asked = Some(Question { sent_at: now, applied });
+        self.contacts[who].asked = Some(Question { sent_at: now, left_at: now, applied });
+    }
+
+    /// The callee has proved the secret, so the heartbeat that has waited for that leaves.
+    pub(super) fn note_proof(&mut self, who: usize, now: u64) {
+        self.contacts[who].asked.iter_mut().for_each(|question| question.left_at = now);
     }
 
     /// Returns the round trip, if the heartbeat answers the open question.
@@ -121,6 +129,7 @@ impl PeerTable {
         contact.occupant.note_answer(beat.presence(), beat.time, now);
         contact.doubt = beat.rivals.iter().find(|(run, _)| *run == self.run).map(|(_, why)| *why);
         contact.is_voteless = beat.is_voteless;
+        contact.has_directory = beat.directory.is_some();
         contact.report = beat.from;
         contact.epoch = Some(beat.epoch.number);
         contact.protocol = beat.epoch.protocol;
@@ -142,7 +151,7 @@ impl PeerTable {
             contact.behind = applied_before.saturating_sub(sender.applied);
             contact.ahead = sender.applied.saturating_sub(applied);
         }
-        question.map(|question| now - question.sent_at)
+        question.map(|question| now - question.left_at)
     }
 
     /// The replica is silent until it answers again.
@@ -262,6 +271,11 @@ impl PeerTable {
 impl PeerTable {
     pub(super) fn own_run(&self) -> u64 {
         self.run
+    }
+
+    /// Whether some member has last answered from a data directory.
+    pub(super) fn has_any_directory(&self) -> bool {
+        self.contacts.iter().any(|contact| contact.has_directory)
     }
 
     /// The members that do not accept this replica, each with its reason.

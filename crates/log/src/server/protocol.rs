@@ -39,10 +39,20 @@ pub trait Protocol {
         _replica: &mut dyn ReplicaHandle,
     ) {
     }
+    /// Whether a client gets no data and changes nothing before it has shown credentials. Otherwise
+    /// a replica with a client address beyond loopback starts only if it is
+    /// [insecure](crate::Builder::insecure).
+    fn authenticates_clients(&self) -> bool {
+        false
+    }
     /// Whether a connection that begins with these bytes is a health check, which is answered at
     /// once and closed. It is served even when the replica has as many clients as it can.
     fn is_health_check(&self, _bytes: &[u8]) -> bool {
         false
+    }
+    /// The error for a client of a replica that serves nothing, before its connection is closed.
+    fn refusal(&self, _why: &str) -> Vec<u8> {
+        vec![]
     }
     /// The commands of the program that this replica is part of, if it has any besides those of
     /// clients.

@@ -97,9 +97,12 @@ impl Cluster {
             "--clients",
             &list(&self.client_addresses),
         ]);
-        if let Some(folder) = &self.storage {
-            command.arg("--storage").arg(folder.join(id.to_string()));
-        }
+        match &self.storage {
+            Some(folder) => command.arg("--storage").arg(folder.join(id.to_string())),
+            None => command.arg("--in-memory"),
+        };
+        // Unlike the option, the variable is ignored by earlier releases and by other commands.
+        command.env("HEARDOF_NEW_CLUSTER", "1");
         command
     }
 
@@ -387,4 +390,11 @@ pub fn silence(history: &[Operation<Counter>], from: u64, to: u64) -> u64 {
     times.extend([from, to]);
     times.sort_unstable();
     times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0) / 1_000_000
+}
+
+/// Writes a file that only its owner can read.
+pub fn write_secret(path: &std::path::Path, text: &str) {
+    std::fs::write(path, text).expect("there is room");
+    std::fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o600))
+        .expect("it is ours");
 }
