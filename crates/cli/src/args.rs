@@ -18,7 +18,7 @@ pub(crate) use aids::{Aids, Report};
 pub(crate) use conform::Conform;
 pub(crate) use engine::Engine;
 pub(crate) use explore::{Explore, Exports};
-pub(crate) use judge::Judge;
+pub(crate) use judge::{Allowance, Judge, RecordOrder};
 pub(crate) use manual::Manual;
 pub(crate) use roles::{GivenRoles, Roles};
 pub(crate) use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};

@@ -14,13 +14,13 @@ use crate::show::{now, spinner};
 use crate::{Failure, Verdict, args, explore, roles, scenario};
 use heardof_check::run::search::survey::Plan;
 use heardof_check::{CheckError, Options, Values};
-use heardof_conform::{
-    Cause, Coins, Error, Failed, Mutants, Observer, Suite, Tester, repeat_calls, sample_runs,
-};
 use heardof_core::typed::Effects;
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::Run;
 use heardof_explorer::scenario::{itf, text};
+use heardof_judge::conform::{
+    Cause, Coins, Error, Failed, Mutants, Observer, Suite, Tester, repeat_calls, sample_runs,
+};
 use program::Program;
 use report::{Report, Tested};
 use std::fs;

@@ -2,6 +2,8 @@
 //!
 //! Example: `heardof judge register history.edn`.
 
+mod files;
+mod gaps;
 mod history;
 mod logs;
 mod time_line;
@@ -9,15 +11,9 @@ mod time_line;
 use crate::registry::Registry;
 use crate::show::{json, now};
 use crate::{Failure, Verdict, args, explore, scenario};
-use heardof_check::scope::counted;
-use heardof_judge::history::{Semantics, is_history};
-use heardof_judge::{File, Malformed, Skipped};
+use heardof_judge::history::{BuiltIn, Model, Semantics, is_history};
+use heardof_judge::{File, Malformed};
 use serde_json::Value;
-use std::io::Read;
-use std::path::Path;
-
-/// The most bytes of all files together.
-const MAX_BYTES: u64 = 1 << 30;
 
 /// What a judgement prints.
 struct Report {
@@ -30,18 +26,25 @@ struct Report {
 pub(crate) fn judge(registry: &Registry, args: &args::Judge) -> Result<Verdict, Failure> {
     let start = now();
     scenario::check_name(args.save.as_deref())?;
-    let mut remaining = MAX_BYTES;
-    let files = args.files.iter().map(|path| read(path, &mut remaining));
-    let files = files.collect::<Result<Vec<_>, _>>()?;
+    let files = files::open(&args.files)?;
+    let malformed = |error: Malformed| failure(&files, args, &error);
 
-    let report = if let Some(semantics) = Semantics::built_in(&args.model) {
-        history::judge(&semantics, &files, args)?
+    // A user's own algorithm may be called `lock`.
+    let is_own = registry.entries().iter().any(|entry| entry.name == args.model);
+    let report = if let Some(object) = BuiltIn::named(&args.model).filter(|_| !is_own) {
+        let initial = args.initial.as_deref().map(serde_json::from_str).transpose();
+        let initial =
+            initial.map_err(|why| Failure::usage(format!("--initial: expected JSON: {why}")))?;
+        history::judge(&Semantics::BuiltIn(object, initial), &files, args)?
+    } else if args.initial.is_some() {
+        return Err(Failure::usage(
+            "--initial is for a built-in object; a model has its own start",
+        ));
     } else {
         let entry = explore::only_entry(registry, &args.model)?;
-        if is_history(&files) {
-            let semantics = Semantics::of(&entry.program());
-            let semantics = semantics.map_err(|why| failure(&files, args, &why.into()))?;
-            history::judge(&semantics, &files, args)?
+        if is_history(&files).map_err(malformed)? {
+            let model = Model::of(&entry.program()).map_err(|why| malformed(why.into()))?;
+            history::judge(&Semantics::Model(Box::new(model)), &files, args)?
         } else {
             logs::judge(entry, &files, args)?
         }
@@ -58,33 +61,7 @@ pub(crate) fn judge(registry: &Registry, args: &args::Judge) -> Result<Verdict, 
     Ok(report.verdict)
 }
 
-fn read(path: &Path, remaining: &mut u64) -> Result<File, Failure> {
-    let at = |problem: String| Failure::usage(format!("{}: {problem}", path.display()));
-    let too_large = || at(format!("the files have more than {} GiB", MAX_BYTES >> 30));
-    let file = std::fs::File::open(path).map_err(|error| at(error.to_string()))?;
-    if file.metadata().is_ok_and(|metadata| metadata.len() > *remaining) {
-        return Err(too_large());
-    }
-
-    // One more byte shows that a pipe exceeds the limit.
-    let mut bytes = vec![];
-    file.take(*remaining + 1).read_to_end(&mut bytes).map_err(|error| at(error.to_string()))?;
-    *remaining = remaining.checked_sub(bytes.len() as u64).ok_or_else(too_large)?;
-    File::new(path.display().to_string(), &bytes).map_err(|problem| at(problem.to_string()))
-}
-
 fn failure(files: &[File], args: &args::Judge, error: &Malformed) -> Failure {
     let place = error.line.map_or(args.model.clone(), |line| line.shown(files));
     Failure::usage(format!("{place}: {}", error.problem))
-}
-
-/// The lines of a report about what was not read.
-fn skipped_lines(files: &[File], skipped: &Skipped) -> Vec<String> {
-    let others = (skipped.others > 0)
-        .then(|| format!("skipped: {} without a record", counted(skipped.others, "line")));
-    let cut_off = skipped.cut_off.first().map(|line| {
-        let count = counted(skipped.cut_off.len(), "record");
-        format!("cut off: {count}, the first at {}", line.shown(files))
-    });
-    others.into_iter().chain(cut_off).collect()
 }

@@ -139,7 +139,6 @@ fn is_users(file: &str) -> bool {
         "crates/net",
         "crates/sim",
         "crates/cli",
-        "crates/conform",
         "crates/drivers",
         "crates/explorer",
         "crates/judge",

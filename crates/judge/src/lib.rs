@@ -1,16 +1,26 @@
-//! Judges what a real system has recorded, without I/O.
+//! Judges a real system against a model, without I/O.
 //! This crate is internal, and has no stable API.
 //!
 //! Example: a client writes 1, and another one then reads 0. No order of the two calls explains that.
 //!
 //! | module | job |
 //! |---|---|
-//! | `lines` | finds the records among the lines of a file |
+//! | `input` | finds the records in a file |
+//! | `gaps` | what a verdict does not cover |
+//! | `repeated` | keys that occur twice in a JSON object |
+//! | `outcomes` | the states that explain what a process has reported |
 //! | [`history`] | whether the calls and answers of clients are linearizable |
 //! | [`logs`] | whether a run of the model explains what each process has logged |
+//! | [`conform`] | whether a program answers the calls of a test as the model does |
 
+pub mod conform;
+mod gaps;
 pub mod history;
-mod lines;
+mod input;
 pub mod logs;
+mod outcomes;
+mod repeated;
 
-pub use lines::{File, Line, Malformed, Problem, Skipped};
+pub use gaps::{Gap, Gaps, Omission};
+pub use input::{File, Line, Malformed, Problem};
+pub use outcomes::Difference;

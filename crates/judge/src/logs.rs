@@ -5,40 +5,42 @@
 //!
 //! `docs/reasons/judge.md` says why a failure is no false alarm, and a pass is a run of the model.
 
+mod events;
 mod handlers;
 mod order;
 mod path;
 mod records;
 mod run;
 mod scenario;
+mod streams;
 mod tracker;
 
-use crate::lines::{File, Line, Malformed, Skipped};
+use crate::conform::Part;
+use crate::gaps::{Gap, Gaps};
+use crate::input::{File, Line, Malformed};
+use events::Event;
 use handlers::Handlers;
-use heardof_conform::Part;
-use heardof_core::Pid;
 use heardof_core::machine::Machine;
+use heardof_core::{Datum, Pid};
 use heardof_explorer::scenario::Subject;
 use heardof_explorer::scenario::model::Model;
-use order::Order;
-use path::Path;
-use records::{Action, Event, Logs};
-use rustc_hash::FxHashSet;
-use std::collections::BTreeMap;
-use tracker::Tracker;
+use order::{NeverSent, Order};
+use run::{Execution, Repetition};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use streams::Survey;
 pub use tracker::{MAX_STATES, Rejection};
+use tracker::{Sent, Tracker};
 
 /// What the logs show.
 #[derive(Debug)]
 pub struct Report {
     /// The number of events of each process.
     pub events: Vec<usize>,
-    /// How often each part was reported after `init`.
-    pub compared: BTreeMap<Part, usize>,
-    /// The lines without a record.
-    pub skipped: Skipped,
-    /// The events that receive a message from after the end of its sender's log, with that sender.
-    pub unsent: Vec<(Line, Pid)>,
+    /// The parts that were reported after `init`.
+    pub compared: BTreeSet<Part>,
+    /// What the verdict does not cover.
+    pub gaps: Gaps,
     /// The names of the properties that were evaluated.
     pub properties: Vec<String>,
     /// How many events are in the run on which they were evaluated.
@@ -80,7 +82,7 @@ pub struct Judge<'a> {
 }
 
 impl<'a> Judge<'a> {
-    /// If the logs pass, `recorder` repeats the steps that explain them.
+    /// `recorder` repeats the steps that explain the logs.
     pub fn new(model: &'a Model<'a>, subject: &'a Subject, recorder: &'a dyn Machine) -> Self {
         Judge { model, subject, recorder }
     }
@@ -91,113 +93,147 @@ impl<'a> Judge<'a> {
     /// If a record is malformed, or the model does not consist of handlers.
     pub fn judge(self, files: &[File], progress: &dyn Fn(usize)) -> Result<Report, Malformed> {
         handlers::check(self.model)?;
-        let logs = records::read(self.model, files)?;
-        let handlers = Handlers::new(self.model, &logs)?;
-        let order = Order::of(&logs);
+        let survey = Survey::of(self.model, files)?;
+        let inputs = &survey.system.inputs;
+        let handlers = Handlers::new(self.model, &survey.system)?;
+        let recording = handlers.on(self.recorder);
+        let processes = || Pid::all(inputs.len());
+        let first = processes().map(|p| recording.init(p, &inputs[p.index()]));
+        let mut tracking = Tracking::new(&handlers, &recording, first.collect::<Result<_, _>>()?);
 
-        let tracked = track(&handlers, &logs, &order, progress)?;
-        let blamed = match (&tracked.outcome, &order.cycle) {
-            (Some(Outcome::Rejected(p, ..)), _) => Some(*p),
-            (_, Some(Outcome::NeverSent { process, .. })) => Some(*process),
-            _ => None,
+        let mut gaps = survey.gaps.clone();
+        let streams = processes().map(|p| survey.stream(self.model, files, p));
+        let mut order = Order::new(streams.collect())?;
+        let rejected = tracking.follow(&mut order, &mut gaps, progress)?;
+        let cycle = if rejected.is_none() { order.cycle()? } else { None };
+        let blamed = match &rejected {
+            Some(Outcome::Rejected(p, ..)) => Some(*p),
+            _ => cycle.as_ref().map(|it| it.process),
         };
-        let run = run::execute(&handlers, &logs, &tracked.run, blamed)?;
-        let outcome = match (tracked.outcome, &run.violated) {
-            (Some(rejected @ Outcome::Rejected(..)), _) => rejected,
-            (_, Some(name)) => Outcome::Violated(name.clone(), run.last_line),
-            (outcome, None) => {
-                let no_run = run.first_missing.map(Outcome::NoRun);
-                order.cycle.or(outcome).or(no_run).unwrap_or(Outcome::Explained)
-            }
-        };
+
+        tracking.close_run();
+        let Tracking { execution, repetitions, no_run, .. } = tracking;
+        let run = execution.finish(blamed)?;
+        let never_sent =
+            |NeverSent { process, line, sender }| Outcome::NeverSent { process, line, sender };
+        let outcome = rejected
+            .or_else(|| Some(Outcome::Violated(run.violated.clone()?, run.last_line)))
+            .or(cycle.map(never_sent))
+            .or(no_run.or(run.first_missing).map(Outcome::NoRun))
+            .unwrap_or(Outcome::Explained);
 
         let is_explained = matches!(outcome, Outcome::Explained);
         if is_explained {
-            let recording = handlers.on(self.recorder);
-            for (p, path) in Pid::all(logs.n()).zip(&tracked.whole) {
-                run::repeat(&recording, &logs, p, path)?;
-            }
+            repetitions.into_iter().try_for_each(Repetition::finish)?;
         }
-
+        let scenario = || scenario::text(self.model, self.subject, &survey.system, &run);
         Ok(Report {
-            events: logs.processes.iter().map(|log| log.events.len()).collect(),
-            compared: compared(&logs),
-            unsent: order.unsent,
+            scenario: (!is_explained).then(scenario),
+            events: survey.events,
+            compared: survey.compared,
+            gaps,
             properties: handlers.properties().map(|(_, spec)| spec.name.clone()).collect(),
             events_in_run: run.events,
             outcome,
-            scenario: (!is_explained)
-                .then(|| scenario::text(self.model, self.subject, &logs, &run)),
-            skipped: logs.skipped,
         })
     }
 }
 
-/// The paths of all processes.
-struct Tracked {
-    /// Those that fit together. They may cover only the first events.
-    run: Vec<Path>,
-    /// Those that cover all events.
-    whole: Vec<Path>,
-    outcome: Option<Outcome>,
+/// Gives each event to the tracker of its process, and the moves that become certain to the run.
+struct Tracking<'a> {
+    recording: &'a Handlers<'a>,
+    trackers: Vec<Tracker<'a>>,
+    sent: Sent,
+    /// It may cover only the first events.
+    execution: Execution<'a>,
+    /// They cover all events.
+    repetitions: Vec<Repetition>,
+    /// The first event that fits its process, and no common run.
+    no_run: Option<Line>,
 }
 
-/// Gives each event to the tracker of its process, until one is rejected.
-fn track(
-    handlers: &Handlers<'_>,
-    logs: &Logs,
-    order: &Order,
-    progress: &dyn Fn(usize),
-) -> Result<Tracked, Malformed> {
-    let start = |p| Tracker::new(handlers, p, &logs.processes[p.index()].input);
-    let mut trackers = Pid::all(logs.n()).map(start).collect::<Result<Vec<_>, _>>()?;
-    let settled = |trackers: &[Tracker<'_>]| trackers.iter().map(Tracker::settled).collect();
+impl<'a> Tracking<'a> {
+    fn new(handlers: &'a Handlers<'a>, recording: &'a Handlers<'a>, first: Vec<Datum>) -> Self {
+        let each = || Pid::all(first.len()).zip(first.iter().cloned());
+        Tracking {
+            recording,
+            trackers: each().map(|(p, state)| Tracker::new(handlers, p, state)).collect(),
+            sent: Sent::default(),
+            repetitions: each().map(|(p, state)| Repetition::new(p, state)).collect(),
+            execution: Execution::new(handlers, first),
+            no_run: None,
+        }
+    }
 
-    let mut sent = FxHashSet::default();
-    let mut run = None;
-    let mut outcome = None;
-    for (count, &(p, index)) in order.events.iter().enumerate() {
-        progress(count);
-        if count == order.grounded && run.is_none() {
-            run = Some(settled(&trackers));
+    /// Takes the events until one is rejected.
+    fn follow(
+        &mut self,
+        order: &mut Order<'_>,
+        gaps: &mut Gaps,
+        progress: &dyn Fn(usize),
+    ) -> Result<Option<Outcome>, Malformed> {
+        for p in Pid::all(self.trackers.len()).filter(|p| order.has_ended(*p)) {
+            self.pass_on(p, true);
         }
 
-        let event = &logs.processes[p.index()].events[index];
-        let before = trackers[p.index()].possible();
-        if let Err((line, rejection)) = trackers[p.index()].accept(index, event, &mut sent) {
-            // The scenario ends with what the model does instead. It is harmless if that fails too.
-            let unreported = Event { state: vec![], ..event.clone() };
-            _ = trackers[p.index()].accept(index, &unreported, &mut sent);
-            if !trackers[p.index()].is_in_run() {
-                trackers[p.index()].replace(before);
+        let mut count = 0;
+        while let Some((p, event)) = order.next(gaps)? {
+            progress(count);
+            count += 1;
+            // The run ends before the first message that is only assumed.
+            if gaps.count(Gap::Unsent) > 0 {
+                self.close_run();
             }
-            outcome = Some(Outcome::Rejected(p, line, rejection));
-            break;
+
+            if let Err((line, rejection)) = self.accept(p, &Rc::new(event), gaps) {
+                return Ok(Some(Outcome::Rejected(p, line, rejection)));
+            }
+            self.pass_on(p, order.has_ended(p));
+        }
+        Ok(None)
+    }
+
+    fn accept(
+        &mut self,
+        p: Pid,
+        event: &Rc<Event>,
+        gaps: &mut Gaps,
+    ) -> Result<(), (Line, Rejection)> {
+        let tracker = &mut self.trackers[p.index()];
+        let before = tracker.possible();
+        let result = tracker.accept(event, &mut self.sent, gaps);
+        if result.is_err() {
+            // The scenario ends with what the model does instead. It is harmless if that fails too.
+            let unreported = Rc::new(Event { state: vec![], ..Event::clone(event) });
+            _ = tracker.accept(&unreported, &mut self.sent, &mut Gaps::default());
         }
 
-        if run.is_none() && !trackers[p.index()].is_in_run() {
-            let after = trackers[p.index()].replace(before);
-            run = Some(settled(&trackers));
-            trackers[p.index()].replace(after);
-            outcome = Some(Outcome::NoRun(event.line));
+        if self.execution.is_open(p) && !tracker.is_in_run() {
+            let after = tracker.replace(before);
+            self.close_run();
+            self.trackers[p.index()].replace(after);
+            self.no_run = Some(event.line);
+        }
+        result
+    }
+
+    /// Executes the moves of a process that have become certain.
+    fn pass_on(&mut self, p: Pid, has_ended: bool) {
+        let tracker = &mut self.trackers[p.index()];
+        let moves = if has_ended { tracker.settled() } else { tracker.cut() };
+        if has_ended || !moves.is_empty() {
+            self.repetitions[p.index()].extend(self.recording, &moves);
+            self.execution.extend(p, &moves, has_ended);
+            self.execution.advance(None);
         }
     }
 
-    let run = run.unwrap_or_else(|| settled(&trackers));
-    Ok(Tracked { run, whole: settled(&trackers), outcome })
-}
-
-fn compared(logs: &Logs) -> BTreeMap<Part, usize> {
-    let events = logs.processes.iter().flat_map(|log| &log.events);
-    let mut counts = BTreeMap::new();
-
-    for event in events.filter(|event| !matches!(event.action, Action::Init)) {
-        let mut parts = Vec::from_iter(event.state.iter().map(|(field, _)| Part::Field(*field)));
-        if let Action::Send(messages) = &event.action {
-            let readings = messages.iter().flat_map(|message| &message.readings);
-            parts.extend(readings.map(|(place, _)| Part::Messages(*place)));
+    /// Ends the run with the events so far.
+    fn close_run(&mut self) {
+        for (p, tracker) in Pid::all(self.trackers.len()).zip(&self.trackers) {
+            if self.execution.is_open(p) {
+                self.execution.extend(p, &tracker.settled(), true);
+            }
         }
-        parts.into_iter().for_each(|part| *counts.entry(part).or_default() += 1);
     }
-    counts
 }

@@ -6,7 +6,7 @@
 use heardof_core::history::Object;
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
-use heardof_linear::{Operation, Search};
+use heardof_linear::{Operation, is_linearizable};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
@@ -125,7 +125,7 @@ impl ClientHistory {
         }));
 
         let limit = MAX_STEPS_PER_CALL * self.calls.len() as u64;
-        Search::new(history.iter().collect()).advance(limit)
+        is_linearizable(&history, limit)
     }
 }
 

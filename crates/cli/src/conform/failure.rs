@@ -5,12 +5,13 @@
 
 use crate::show::program;
 use crate::{Failure, args};
-use heardof_conform::{Cause, Difference, Failed, Op};
 use heardof_core::ir::schedule;
 use heardof_core::{Datum, Pid};
 use heardof_drivers::json_values::to_json;
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::step::Round;
+use heardof_judge::Difference;
+use heardof_judge::conform::{Cause, Failed, Op};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 

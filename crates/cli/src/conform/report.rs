@@ -5,9 +5,9 @@
 use crate::{Verdict, args, brief, show};
 use heardof_check::run::search::survey::Extent;
 use heardof_check::scope::counted;
-use heardof_conform::{Part, Suite, Survival, Tally};
 use heardof_core::ir::Algorithm;
 use heardof_explorer::scenario::run::Run;
+use heardof_judge::conform::{Part, Suite, Survival, Tally};
 use serde_json::{Value, json};
 use std::fmt;
 use std::path::Path;

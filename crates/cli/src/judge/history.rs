@@ -2,13 +2,16 @@
 //!
 //! Example: `linearizable: 77 calls on 1 key`.
 
-use super::{Report, failure, skipped_lines, time_line};
+use super::{Report, failure, gaps, time_line};
 use crate::show::spinner;
 use crate::{Failure, Verdict, args, explore};
 use heardof_check::scope::counted;
-use heardof_judge::File;
-use heardof_judge::history::{self, Call, Counts, Keys, Outcome, Semantics, Violation};
+use heardof_judge::history::{self, Call, Keys, Order, Outcome, Semantics, Violation};
+use heardof_judge::{File, Gap};
 use serde_json::{Value, json};
+
+/// The keys between two updates of the spinner, until fewer are left.
+const PROGRESS_STEP: usize = 64;
 
 pub(crate) fn judge(
     semantics: &Semantics,
@@ -19,13 +22,26 @@ pub(crate) fn judge(
         return Err(Failure::usage("--save: a history has no scenario; use --html"));
     }
     let keys = if args.pairs { Keys::InValues } else { Keys::Field };
+    let order = match (args.order, files.len()) {
+        (None, 1) => None,
+        (Some(args::RecordOrder::Lines), 1) => Some(Order::Lines),
+        (Some(args::RecordOrder::Lines), _) => {
+            return Err(Failure::usage("--order lines: only times can order several files"));
+        }
+        (Some(args::RecordOrder::Time) | None, _) => Some(Order::Time),
+    };
     let bar = spinner(args.json);
-    let progress = |open| bar.set_message(format!("{} to go", counted(open, "key")));
-    let found = history::judge(semantics, files, keys, &progress);
+    let progress = |open: usize| {
+        if open < PROGRESS_STEP || open.is_multiple_of(PROGRESS_STEP) {
+            bar.set_message(format!("{} to go", counted(open, "key")));
+        }
+    };
+    let found = history::judge(semantics, files, (keys, order), &progress);
     bar.finish_and_clear();
     let found = found.map_err(|error| failure(files, args, &error))?;
 
-    let Counts { answered, compared, unknown, ref kinds, .. } = found.calls;
+    let history::Report { answered, unknown, ref kinds, .. } = found;
+    let compared = answered - found.gaps.count(Gap::NoResult) - found.gaps.count(Gap::OtherResult);
     let each = Vec::from_iter(kinds.iter().map(|(kind, count)| format!("{count} {kind}")));
     let mut lines = vec![format!(
         "calls: {answered} answered, {unknown} with an unknown outcome, {} failed; {}",
@@ -33,15 +49,12 @@ pub(crate) fn judge(
         counted(found.keys, "key")
     )];
     lines.extend((!each.is_empty()).then(|| format!("operations: {}", each.join(", "))));
-    if compared < answered {
-        let count = counted(answered - compared, "answer");
-        lines.push(format!("never compared: {count} without a \"value\""));
-    }
-    lines.extend(skipped_lines(files, &found.skipped));
+    lines.extend(gaps::lines(files, &found.gaps));
 
     let mut figures = json!({
         "answered": answered, "unknown": unknown, "failed": found.failed, "compared": compared,
-        "keys": found.keys, "operations": kinds, "skipped_lines": found.skipped.others,
+        "keys": found.keys, "operations": kinds, "skipped_lines": found.gaps.skipped_lines,
+        "gaps": gaps::figures(files, &found.gaps),
     });
     let (verdict, last) = match &found.outcome {
         Outcome::Violated(violation) => {
@@ -63,7 +76,7 @@ pub(crate) fn judge(
             (Verdict::Undecided, format!("UNDECIDED: too many orders are open at {place}; {help}"))
         }
         _ if compared == 0 => (Verdict::Undecided, "UNDECIDED: no answer was compared".into()),
-        _ => (Verdict::Holds, "linearizable".into()),
+        _ => gaps::pass("linearizable".into(), &found.gaps, args),
     };
     lines.push(last);
     Ok(Report { verdict, lines, figures })
@@ -72,9 +85,9 @@ pub(crate) fn judge(
 fn violation_json(files: &[File], violation: &Violation) -> Value {
     let call = |call: &Call| {
         json!({
-            "process": call.process, "operation": call.text, "result": call.result(),
+            "process": call.process, "operation": call.text, "result": call.result,
             "invoked": call.line.shown(files),
-            "answered": call.answer_line().map(|line| line.shown(files)),
+            "answered": call.answer_line.map(|line| line.shown(files)),
         })
     };
     json!({

@@ -2,19 +2,19 @@
 //!
 //! Example: `p1.log:17: p1 reports another `term` than the model allows`.
 
-use super::{Report, failure, skipped_lines};
+use super::{Report, failure, gaps};
 use crate::branches::Recorder;
 use crate::registry::Entry;
 use crate::show::{program, spinner};
 use crate::{Failure, Verdict, args, explore};
 use heardof_check::scope::counted;
-use heardof_conform::{Difference, Part};
 use heardof_core::Datum;
 use heardof_core::ir::Algorithm;
 use heardof_drivers::json_values::to_json;
 use heardof_explorer::scenario::model::Model;
+use heardof_judge::conform::Part;
 use heardof_judge::logs::{self, Judge, MAX_STATES, Outcome, Rejection};
-use heardof_judge::{File, Line};
+use heardof_judge::{Difference, File, Gap, Line};
 use serde_json::json;
 use std::path::PathBuf;
 
@@ -33,9 +33,9 @@ struct Finding {
 }
 
 pub(crate) fn judge(entry: &Entry, files: &[File], args: &args::Judge) -> Result<Report, Failure> {
-    if args.pairs || args.html.is_some() {
+    if args.pairs || args.order.is_some() || args.html.is_some() {
         return Err(Failure::usage(
-            "--pairs and --html are for a history, and the files have none",
+            "--pairs, --order and --html are for a history, and the files have none",
         ));
     }
     let model = Model::interpreting(entry.machine.algorithm());
@@ -54,10 +54,10 @@ pub(crate) fn judge(entry: &Entry, files: &[File], args: &args::Judge) -> Result
 
     let Some(Finding { verdict, line, problem, values }) = finding(model.algorithm(), &found)
     else {
-        return Ok(passed(model.algorithm(), files, &found, &recorder.lines()));
+        return Ok(passed(model.algorithm(), files, &found, &recorder.lines(), args));
     };
     let place = line.map_or(entry.name.clone(), |line| line.shown(files));
-    let mut lines = skipped_lines(files, &found.skipped);
+    let mut lines = gaps::lines(files, &found.gaps);
     lines.push(format!("{place}: {problem}"));
     if let Some((expected, actual)) = &values {
         lines.push(format!("  expected  {}", expected.join(" or ")));
@@ -163,18 +163,18 @@ fn passed(
     files: &[File],
     found: &logs::Report,
     untaken: &[String],
+    args: &args::Judge,
 ) -> Report {
     let total: usize = found.events.iter().sum();
     let each = found.events.iter().enumerate().map(|(p, count)| format!("{count} of p{p}"));
     let mut lines = vec![format!("events: {}", Vec::from_iter(each).join(", "))];
-    lines.extend(skipped_lines(files, &found.skipped));
+    lines.extend(gaps::lines(files, &found.gaps));
 
     let has_values = |part: &Part| match part {
         Part::Messages(place) => algorithm.rounds[*place].message != heardof_core::Sort::Unit,
         other => *other != Part::Halted,
     };
-    let never =
-        Part::all(algorithm).filter(|it| has_values(it) && !found.compared.contains_key(it));
+    let never = Part::all(algorithm).filter(|it| has_values(it) && !found.compared.contains(it));
     let never = Vec::from_iter(never.map(|part| part.name(algorithm)));
     lines.extend((!never.is_empty()).then(|| format!("never compared: {}", never.join(", "))));
 
@@ -184,39 +184,32 @@ fn passed(
     });
     lines.extend(untaken.iter().map(|line| format!("  {line}")));
 
-    if let Some((line, sender)) = found.unsent.first() {
-        lines.push(format!(
-            "assumed to be sent after the end of a log: {}, the first by {sender} at {}",
-            counted(found.unsent.len(), "message"),
-            line.shown(files)
-        ));
-    }
     if !found.properties.is_empty() {
         let names = found.properties.join(", ");
         lines
             .push(format!("held in a run with {} of {total} events: {names}", found.events_in_run));
     }
 
-    // A log that is cut off has at least its `init`.
-    let absent = found.unsent.iter().find(|(_, sender)| found.events[sender.index()] == 0);
     let is_partial = !found.properties.is_empty() && found.events_in_run < total;
     let explained = format!("the model explains all {}", counted(total, "event"));
-    let (verdict, last) = match absent {
-        _ if found.compared.is_empty() => {
-            (Verdict::Undecided, "UNDECIDED: no field and no message was compared".into())
-        }
-        Some((_, p)) => (Verdict::Undecided, format!("UNDECIDED: {explained}, but {p} has no log")),
-        None if is_partial => {
-            (Verdict::Holds, format!("{explained}; the properties cover {}", found.events_in_run))
-        }
-        None => (Verdict::Holds, explained),
+    let (verdict, last) = if found.compared.is_empty() {
+        (Verdict::Undecided, "UNDECIDED: no field and no message was compared".into())
+    } else if is_partial {
+        gaps::pass(
+            format!("{explained}; the properties cover {}", found.events_in_run),
+            &found.gaps,
+            args,
+        )
+    } else {
+        gaps::pass(explained, &found.gaps, args)
     };
     lines.push(last);
 
     let figures = json!({
         "events": found.events, "events_in_run": found.events_in_run, "never_compared": never,
         "untaken_branches": untaken, "properties": found.properties,
-        "unsent_messages": found.unsent.len(), "skipped_lines": found.skipped.others,
+        "unsent_messages": found.gaps.count(Gap::Unsent),
+        "skipped_lines": found.gaps.skipped_lines, "gaps": gaps::figures(files, &found.gaps),
     });
     Report { verdict, lines, figures }
 }

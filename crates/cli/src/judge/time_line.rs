@@ -4,8 +4,8 @@
 
 use heardof_check::scope::counted;
 use heardof_explorer::page::escaped;
-use heardof_judge::File;
 use heardof_judge::history::{Call, Violation};
+use heardof_judge::{File, Line};
 use std::collections::BTreeSet;
 
 /// The last calls that the terminal shows, and that a page shows.
@@ -34,27 +34,26 @@ struct Row<'a> {
 
 /// The rows of the wrong call and of the last others, and the number of their times.
 fn rows<'a>(files: &[File], violation: &'a Violation, most: usize) -> (Vec<Row<'a>>, usize) {
-    let is_wrong = |call: &Call| call.answer_line() == Some(violation.line);
     let hidden = violation.calls.len().saturating_sub(most);
-    let shown = violation.calls.iter().enumerate().filter(|(k, it)| *k >= hidden || is_wrong(it));
+    let shown = violation.calls.iter().enumerate().filter(|(k, it)| *k >= hidden || it.is_wrong);
     let shown = Vec::from_iter(shown.map(|(_, call)| call));
 
-    let times = shown.iter().flat_map(|call| [Some(call.start), call.end()]).flatten();
+    let times = shown.iter().flat_map(|call| [Some(call.start), call.end]).flatten();
     let times = BTreeSet::from_iter(times);
     let rank = |time: u64| times.range(..time).count();
     let row = |call: &'a Call| {
         let first = match files.len() {
-            1 => call.line.number.to_string(),
+            1 => call.line.within_file(),
             _ => call.line.shown(files),
         };
-        let last = call.answer_line().map_or(String::new(), |line| line.number.to_string());
+        let last = call.answer_line.map_or(String::new(), Line::within_file);
         let lines = format!("{first}–{last}");
         Row {
             call,
             lines,
             start: rank(call.start),
-            end: call.end().map(rank),
-            is_wrong: is_wrong(call),
+            end: call.end.map(rank),
+            is_wrong: call.is_wrong,
         }
     };
     (shown.into_iter().map(row).collect(), times.len())
@@ -71,11 +70,7 @@ fn heading(violation: &Violation, shown: usize) -> String {
 
 /// `quote` prepares a text of the history.
 fn description(call: &Call, quote: impl Fn(&str) -> String) -> String {
-    let result = match (call.result(), call.end()) {
-        (Some(result), _) => quote(result),
-        (None, Some(_)) => "ok".into(),
-        (None, None) => "unknown".into(),
-    };
+    let result = call.result.as_deref().map_or("unknown".into(), &quote);
     format!("{} → {result}", quote(&call.text))
 }
 

@@ -3,10 +3,11 @@
 //!
 //! Example: an `update` that tosses a coin has two outcomes, each with its [`Decision`].
 
-use super::path::Decision;
-use super::records::{Logs, Update};
-use crate::lines::Problem;
-use heardof_conform::with_ghosts;
+use super::events::Update;
+use super::records::System;
+use crate::conform::with_ghosts;
+use crate::input::Problem;
+use crate::outcomes::{Decision, Outcomes, TooMany};
 use heardof_core::ir::adversary::{self, Extension};
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use heardof_core::machine::{Machine, Moment, Stuck, Subject};
@@ -14,9 +15,6 @@ use heardof_core::mailbox::{Outbox, Tape};
 use heardof_core::typed::Effects;
 use heardof_core::{Datum, Mailbox, Phase, Pid};
 use heardof_explorer::scenario::model::Model;
-
-/// The most outcomes of one step.
-const MAX_OUTCOMES: usize = 1 << 14;
 
 /// Refuses a model whose runs depend on more than the order of each process's events.
 pub(super) fn check(model: &Model<'_>) -> Result<(), Problem> {
@@ -49,17 +47,6 @@ pub(super) fn check(model: &Model<'_>) -> Result<(), Problem> {
     }
 }
 
-/// The steps have more than [`MAX_OUTCOMES`] outcomes.
-pub(super) struct TooMany;
-
-/// The results of a step for all choices.
-#[derive(Default)]
-pub(super) struct Outcomes {
-    pub(super) states: Vec<(Decision, Datum)>,
-    /// Why some choice has no result.
-    pub(super) panic: Option<Stuck>,
-}
-
 #[derive(Clone)]
 pub(super) struct Handlers<'a> {
     model: &'a Model<'a>,
@@ -71,11 +58,11 @@ pub(super) struct Handlers<'a> {
 
 impl<'a> Handlers<'a> {
     /// Fails if the model excludes the system of the logs.
-    pub(super) fn new(model: &'a Model<'a>, logs: &Logs) -> Result<Self, Problem> {
+    pub(super) fn new(model: &'a Model<'a>, system: &System) -> Result<Self, Problem> {
         let extended = model.extended(None).map_err(|why| Problem::Model(why.to_string()))?;
         let extension = Extension::of(extended.algorithm());
-        let parameters = logs.parameters.clone().unwrap_or(Datum::Unit);
-        let n = logs.n();
+        let parameters = system.parameters.clone().unwrap_or(Datum::Unit);
+        let n = system.n();
 
         if let Some(misfit) = heardof_core::roles::misfit(&parameters, n) {
             return Err(Problem::Sequence(misfit));
@@ -138,19 +125,25 @@ impl<'a> Handlers<'a> {
         self.machine.send(place, state, &self.moment(p, place, false, None))
     }
 
-    /// The outcomes of a round. Without an `event`, nothing arrives.
-    pub(super) fn updates(
+    /// Adds the outcomes of a round. Without an `event`, nothing arrives.
+    pub(super) fn updates<T>(
         &self,
         (p, place): (Pid, usize),
         state: &Datum,
         event: Option<&Update>,
-    ) -> Result<Outcomes, TooMany> {
+        outcomes: &mut Outcomes<T>,
+        outcome: impl Fn(Decision, Datum) -> T,
+    ) -> Result<(), TooMany> {
         let sides: &[bool] = match event.and_then(|event| event.coin) {
             Some(true) => &[true],
             None if self.model.reads_coin(place) => &[false, true],
             _ => &[false],
         };
-        enumerate(sides, &|coin, tape| self.run_update((p, place), state, event, coin, tape))
+        outcomes.explore(
+            sides,
+            |coin, tape| self.run_update((p, place), state, event, coin, tape),
+            outcome,
+        )
     }
 
     /// One of these outcomes.
@@ -164,11 +157,17 @@ impl<'a> Handlers<'a> {
         self.run_update(at, state, event, decision.coin, &Tape::new(decision.script.to_vec()))
     }
 
-    /// The outcomes of a restart. There are none if the model has no restarts.
-    pub(super) fn restarts(&self, p: Pid, state: &Datum) -> Result<Outcomes, TooMany> {
+    /// Adds the outcomes of a restart. There are none if the model has no restarts.
+    pub(super) fn restarts<T>(
+        &self,
+        p: Pid,
+        state: &Datum,
+        outcomes: &mut Outcomes<T>,
+        outcome: impl Fn(Decision, Datum) -> T,
+    ) -> Result<(), TooMany> {
         let may_restart = self.extension.as_ref().is_some_and(Extension::may_restart);
         let sides: &[bool] = if may_restart { &[false] } else { &[] };
-        enumerate(sides, &|_, tape| self.run_restart(p, state, tape))
+        outcomes.explore(sides, |_, tape| self.run_restart(p, state, tape), outcome)
     }
 
     /// One of these outcomes.
@@ -190,7 +189,7 @@ impl<'a> Handlers<'a> {
         tape: &SharedTape,
     ) -> Result<Datum, Stuck> {
         let messages = event.iter().flat_map(|event| &event.mailbox);
-        let messages = messages.filter_map(|it| Some((it.peer, it.in_round(place)?.clone())));
+        let messages = messages.filter_map(|it| Some((it.peer, it.in_round(place)?.value.clone())));
         let mailbox = Mailbox::from_iter(messages).with_ties(tape.clone());
 
         let request = event.and_then(|event| event.request.as_ref());
@@ -229,28 +228,3 @@ impl<'a> Handlers<'a> {
 }
 
 type SharedTape = std::sync::Arc<Tape>;
-
-/// Takes a step with these coins, and with every script of choices.
-fn enumerate(
-    sides: &[bool],
-    step: &dyn Fn(bool, &SharedTape) -> Result<Datum, Stuck>,
-) -> Result<Outcomes, TooMany> {
-    let mut outcomes = Outcomes::default();
-    let mut budget = MAX_OUTCOMES;
-
-    for &coin in sides {
-        let mut next = Some(vec![]);
-        while let Some(script) = next {
-            budget = budget.checked_sub(1).ok_or(TooMany)?;
-            let tape = Tape::new(script);
-            match step(coin, &tape) {
-                Ok(state) => {
-                    outcomes.states.push((Decision { coin, script: tape.script().into() }, state));
-                }
-                Err(why) => outcomes.panic = Some(why),
-            }
-            next = tape.next_script();
-        }
-    }
-    Ok(outcomes)
-}

@@ -1,120 +1,92 @@
-//! Orders the events of all logs so that each message is sent before it is received.
+//! Merges the events of all logs so that each message is sent before it is received.
 //!
 //! Example: p0 waits for a message that p1 sends only after it has heard a later one of p0. No order
 //! exists, so one of the two messages was never sent.
 
-use super::Outcome;
-use super::records::{Action, Logs, Message};
-use crate::lines::Line;
-use heardof_core::{Datum, Pid};
+use super::events::{Event, Message, MessageId};
+use super::streams::Stream;
+use crate::gaps::{Gap, Gaps};
+use crate::input::{Line, Malformed};
+use heardof_core::Pid;
 use rustc_hash::FxHashSet;
 
-#[derive(Default)]
-pub(super) struct Order {
-    /// By process and index. Without a `cycle`, these are all.
-    pub(super) events: Vec<(Pid, usize)>,
-    /// How many of the first ones depend on no event that is missing in the logs.
-    pub(super) grounded: usize,
-    /// The events that receive a message from after the end of its sender's log, with that sender.
-    pub(super) unsent: Vec<(Line, Pid)>,
-    /// Why the other events have no order.
-    pub(super) cycle: Option<Outcome>,
+pub(super) struct Order<'a> {
+    streams: Vec<Stream<'a>>,
+    /// The next event of each process.
+    next: Vec<Option<Event>>,
+    /// The process that has the next turn.
+    turn: usize,
+    sent: FxHashSet<MessageId>,
 }
 
-struct Sorter<'a> {
-    logs: &'a Logs,
-    /// The index of the next event of each process.
-    next: Vec<usize>,
-    /// By sender and receiver.
-    sent: FxHashSet<(Pid, Pid, &'a Datum)>,
-    order: Order,
+/// A process receives a message at a line, and its sender has not sent it by then.
+pub(super) struct NeverSent {
+    pub(super) process: Pid,
+    pub(super) line: Line,
+    pub(super) sender: Pid,
 }
 
-impl Order {
-    pub(super) fn of(logs: &Logs) -> Order {
-        let next = vec![0; logs.n()];
-        let mut sorter = Sorter { logs, next, sent: FxHashSet::default(), order: Order::default() };
-        sorter.advance();
-        sorter.order.grounded = sorter.order.events.len();
-
-        while let Some((p, message)) = sorter.beyond_a_log() {
-            sorter.order.unsent.push((message.line, message.peer));
-            sorter.sent.extend(message.readings.iter().map(|(_, value)| (message.peer, p, value)));
-            sorter.advance();
-        }
-        Order { cycle: sorter.cycle(), ..sorter.order }
+impl<'a> Order<'a> {
+    pub(super) fn new(mut streams: Vec<Stream<'a>>) -> Result<Self, Malformed> {
+        let next = streams.iter_mut().map(Stream::next).collect::<Result<_, _>>()?;
+        Ok(Order { streams, next, turn: 0, sent: FxHashSet::default() })
     }
-}
 
-impl<'a> Sorter<'a> {
-    /// The processes take turns until all of them wait or have ended.
-    fn advance(&mut self) {
+    pub(super) fn has_ended(&self, p: Pid) -> bool {
+        self.next[p.index()].is_none()
+    }
+
+    /// The processes take turns. `None` if all of them wait or have ended.
+    pub(super) fn next(&mut self, gaps: &mut Gaps) -> Result<Option<(Pid, Event)>, Malformed> {
+        let n = self.next.len();
         loop {
-            let before = self.order.events.len();
-            for p in Pid::all(self.logs.n()) {
-                if !self.has_ended(p) && self.awaited(p).is_none() {
-                    self.take(p);
-                }
+            let mut turns = (self.turn..self.turn + n).map(|k| Pid::new(k % n));
+            if let Some(p) = turns.find(|p| !self.has_ended(*p) && self.awaited(*p).is_none()) {
+                let following = self.streams[p.index()].next()?;
+                let event = std::mem::replace(&mut self.next[p.index()], following);
+                let event = event.expect("its log has not ended");
+                self.sent.extend(event.outbox().iter().flat_map(Message::ids));
+                self.turn = p.index() + 1;
+                return Ok(Some((p, event)));
             }
-            if self.order.events.len() == before {
-                return;
-            }
+
+            // A crash may have cut off the end of a log.
+            let beyond = self.waiting().find(|(_, message)| self.has_ended(message.peer));
+            let Some(message) = beyond.map(|(_, message)| message.clone()) else { return Ok(None) };
+            gaps.add(Gap::Unsent, message.line);
+            self.sent.extend(message.ids());
         }
     }
 
-    fn take(&mut self, p: Pid) {
-        let index = self.next[p.index()];
-        if let Action::Send(messages) = &self.logs.event(p, index).action {
-            for message in messages {
-                self.sent
-                    .extend(message.readings.iter().map(|(_, value)| (p, message.peer, value)));
+    /// After the last event: blames a message of the cycle, if possible one that its sender never logs.
+    pub(super) fn cycle(mut self) -> Result<Option<NeverSent>, Malformed> {
+        let n = self.next.len();
+        // Each sender waits too, so the walk is inside a cycle after n steps.
+        let sender = |(_, it): &(Pid, &Message)| Some((it.peer, self.awaited(it.peer)?));
+        let walk = std::iter::successors(self.waiting().next(), sender).skip(n).take(n);
+        let cycle = Vec::from_iter(walk.map(|(p, message)| (p, message.clone())));
+
+        for stream in &mut self.streams {
+            while let Some(event) = stream.next()? {
+                self.sent.extend(event.outbox().iter().flat_map(Message::ids));
             }
         }
-        self.order.events.push((p, index));
-        self.next[p.index()] += 1;
-    }
-
-    fn has_ended(&self, p: Pid) -> bool {
-        self.next[p.index()] == self.logs.processes[p.index()].events.len()
+        let is_logged = |(_, it): &&(Pid, Message)| it.ids().any(|id| self.sent.contains(&id));
+        let blamed = cycle.iter().min_by_key(is_logged);
+        Ok(blamed.map(|(process, it)| NeverSent {
+            process: *process,
+            line: it.line,
+            sender: it.peer,
+        }))
     }
 
     /// A message of the next event of `p` that is not yet sent.
-    fn awaited(&self, p: Pid) -> Option<&'a Message> {
-        let event = self.logs.processes[p.index()].events.get(self.next[p.index()])?;
-        event.mailbox().iter().find(|message| {
-            message.readings.iter().all(|(_, value)| !self.sent.contains(&(message.peer, p, value)))
-        })
+    fn awaited(&self, p: Pid) -> Option<&Message> {
+        let mut mailbox = self.next[p.index()].as_ref()?.mailbox().iter();
+        mailbox.find(|message| message.ids().all(|id| !self.sent.contains(&id)))
     }
 
-    fn waiting(&self) -> impl Iterator<Item = (Pid, &'a Message)> {
-        Pid::all(self.logs.n()).filter_map(|p| Some((p, self.awaited(p)?)))
-    }
-
-    /// A process that waits for one whose log has ended. A crash may have cut off the rest.
-    fn beyond_a_log(&self) -> Option<(Pid, &'a Message)> {
-        self.waiting().find(|(_, message)| self.has_ended(message.peer))
-    }
-
-    /// Blames a message of the cycle, if possible one that its sender never logs.
-    fn cycle(&self) -> Option<Outcome> {
-        let (mut p, mut message) = self.waiting().next()?;
-        let mut cycle = vec![];
-        // Each sender waits too, so the walk is inside a cycle after n steps.
-        for step in 0..2 * self.logs.n() {
-            cycle.extend((step >= self.logs.n()).then_some((p, message)));
-            p = message.peer;
-            message = self.awaited(p)?;
-        }
-
-        let is_logged = |(p, awaited): &&(Pid, &Message)| {
-            let is_same = |sent: &Message| {
-                sent.peer == *p && sent.readings.iter().any(|it| awaited.readings.contains(it))
-            };
-            let mut events = self.logs.processes[awaited.peer.index()].events.iter();
-            events
-                .any(|event| matches!(&event.action, Action::Send(all) if all.iter().any(is_same)))
-        };
-        let &(process, message) = cycle.iter().min_by_key(is_logged)?;
-        Some(Outcome::NeverSent { process, line: message.line, sender: message.peer })
+    fn waiting(&self) -> impl Iterator<Item = (Pid, &Message)> {
+        Pid::all(self.next.len()).filter_map(|p| Some((p, self.awaited(p)?)))
     }
 }

@@ -3,219 +3,118 @@
 //! Example: `{"op":"update","mailbox":{"0":"Ping"},"state":{"seen":1},"messages":{"0":"Pong"}}` is
 //! two events, an update and a send.
 
-use crate::lines::{File, Line, Malformed, Problem, Record, Skipped, json};
-use heardof_conform::Part;
+use super::events::{Action, Event, Message, MessageId, Reading, Update};
+use crate::conform::Part;
+use crate::input::records::{Likeness, Object, Record};
+use crate::input::{Line, Problem};
+use crate::repeated::repeated_key;
 use heardof_core::{Datum, Pid, Sort};
 use heardof_drivers::json_values::Reader;
 use heardof_explorer::scenario::model::Model;
 use serde_json::Value;
 
 const VERSION: u64 = 1;
-/// What marks a line as a record.
-const OP: &str = "\"op\"";
+const OPS: [&str; 4] = ["init", "update", "send", "restart"];
 /// The most processes. A run executes every one of them in every round.
 const MAX_PROCESSES: usize = 64;
 
-/// The keys that any record may have. `judge` ignores those after `messages`.
-const KEYS: [&str; 12] = [
-    "op",
-    "id",
-    "state",
-    "messages",
-    "number",
-    "phase",
-    "coordinator",
-    "time",
-    "timestamp",
-    "level",
-    "target",
-    "comment",
-];
+/// The keys that any record may have.
+const KEYS: [&str; 4] = ["op", "id", "state", "messages"];
+/// Those that `judge` ignores: of `conform`, and of loggers.
+const IGNORED: &str = "number phase coordinator time timestamp level target comment message span \
+                       spans filename line_number threadName threadId";
 
+/// A record of a log.
+pub(super) struct Entry(Object);
+
+impl Record for Entry {
+    const HAS_EDN: bool = false;
+
+    fn likeness(object: &Object, is_nested: bool) -> Likeness {
+        let is_op = |value: &Value| OPS.iter().any(|op| value == op);
+        let has = |key: &str| object.contains_key(key);
+        match object.get("op") {
+            Some(op) if is_op(op) || !is_nested => Likeness::Record,
+            _ if has("mailbox") => Likeness::Suspect,
+            _ if !has("op") && !object.values().any(is_op) => Likeness::Other,
+            _ if object.len() == 1 && !has("op") => Likeness::Suspect,
+            _ if ["id", "state", "messages", "request", "round"].into_iter().any(has) => {
+                Likeness::Suspect
+            }
+            _ => Likeness::Other,
+        }
+    }
+
+    fn likeness_of_text(text: &str) -> Likeness {
+        let marks = ["\"mailbox\":", "\"messages\":", "\"state\":", "\"update\"", "\"restart\""];
+        if text.contains("\"op\"") {
+            Likeness::Record
+        } else if marks.iter().any(|mark| text.contains(mark)) {
+            Likeness::Suspect
+        } else {
+            Likeness::Other
+        }
+    }
+
+    /// A logger whose fields cannot be objects has them as text.
+    fn from_object(mut object: Object) -> Entry {
+        for key in ["mailbox", "messages", "state"] {
+            if let Some(text) = object.get(key).and_then(Value::as_str)
+                && repeated_key(text).is_none()
+                && let Ok(value) = serde_json::from_str(text)
+            {
+                object.insert(key.into(), value);
+            }
+        }
+        Entry(object)
+    }
+
+    fn follows_crash(&self) -> bool {
+        self.op() == "restart"
+    }
+}
+
+impl Entry {
+    fn op(&self) -> &str {
+        self.0["op"].as_str().unwrap_or_default()
+    }
+}
+
+/// What the `init` records say.
 #[derive(Default)]
-pub(super) struct Logs {
+pub(super) struct System {
     pub(super) parameters: Option<Datum>,
-    /// Empty until the first `init` has given their number.
-    pub(super) processes: Vec<Log>,
-    pub(super) skipped: Skipped,
+    /// By process; `None` without an `init`. It is empty until the first one has given their number.
+    pub(super) inputs: Vec<Option<Datum>>,
 }
 
-#[derive(Clone, Default)]
-pub(super) struct Log {
-    /// `None` without an `init`.
-    pub(super) input: Option<Datum>,
-    pub(super) events: Vec<Event>,
-}
-
-#[derive(Clone)]
-pub(super) struct Event {
-    pub(super) line: Line,
-    pub(super) action: Action,
-    /// The reported fields after it, by index.
-    pub(super) state: Vec<(usize, Datum)>,
-}
-
-#[derive(Clone)]
-pub(super) enum Action {
-    Init,
-    Update(Update),
-    /// Everything that the process sends between two other events.
-    Send(Vec<Message>),
-    Restart,
-}
-
-#[derive(Clone)]
-pub(super) struct Update {
-    /// The rounds of the phase that it may be.
-    pub(super) places: Vec<usize>,
-    pub(super) mailbox: Vec<Message>,
-    pub(super) request: Option<Datum>,
-    pub(super) coin: Option<bool>,
-}
-
-#[derive(Clone)]
-pub(super) struct Message {
-    pub(super) line: Line,
-    /// Its sender in a mailbox, and otherwise its receiver.
-    pub(super) peer: Pid,
-    /// Its value in each round of the phase whose type it has. There is at least one.
-    pub(super) readings: Vec<(usize, Datum)>,
-}
-
-impl Logs {
+impl System {
     pub(super) fn n(&self) -> usize {
-        self.processes.len()
+        self.inputs.len()
     }
 
-    pub(super) fn event(&self, p: Pid, index: usize) -> &Event {
-        &self.processes[p.index()].events[index]
-    }
-}
-
-impl Event {
-    /// The messages that it receives.
-    pub(super) fn mailbox(&self) -> &[Message] {
-        if let Action::Update(update) = &self.action { &update.mailbox } else { &[] }
-    }
-}
-
-impl Message {
-    pub(super) fn in_round(&self, place: usize) -> Option<&Datum> {
-        self.readings.iter().find(|(own, _)| *own == place).map(|(_, value)| value)
-    }
-}
-
-pub(super) fn read(model: &Model<'_>, files: &[File]) -> Result<Logs, Malformed> {
-    let mut parser = Parser { model, logs: Logs::default(), current: None };
-    for (index, file) in files.iter().enumerate() {
-        parser.current = None;
-        parser.read(file, index)?;
-    }
-
-    if parser.logs.processes.is_empty() {
-        let help = "there is no record; a log begins with {\"op\":\"init\",\"id\":0,\"n\":3}, and a \
-                    history with {\"process\":0,\"type\":\"invoke\",..}";
-        return Err(Line { file: 0, number: 1 }.error(Problem::Sequence(help.into())));
-    }
-    Ok(parser.logs)
-}
-
-struct Parser<'a> {
-    model: &'a Model<'a>,
-    logs: Logs,
-    /// The process of the last record of this file.
-    current: Option<Pid>,
-}
-
-impl Parser<'_> {
-    fn read(&mut self, file: &File, index: usize) -> Result<(), Malformed> {
-        // It is an error unless the file ends with it, or a restart follows.
-        let mut broken: Option<Malformed> = None;
-
-        for (line, text) in file.lines(index) {
-            let Some(record) = self.record(line, text) else { continue };
-            let is_restart = record.as_ref().is_ok_and(|it| it["op"] == "restart");
-            match broken.take() {
-                Some(error) if is_restart => self.logs.skipped.cut_off.extend(error.line),
-                Some(error) => return Err(error),
-                None => {}
-            }
-
-            match record.and_then(|record| self.take(line, &record)) {
-                Err(problem @ Problem::Syntax(_)) if !is_balanced(text) => {
-                    broken = Some(line.error(problem));
-                }
-                result => result.map_err(|problem| line.error(problem))?,
-            }
-        }
-
-        self.logs.skipped.cut_off.extend(broken.and_then(|error| error.line));
-        Ok(())
-    }
-
-    /// `None` for a line about something else.
-    fn record(&mut self, line: Line, text: &str) -> Option<Result<Record, Problem>> {
-        let parsed = text.contains(OP).then(|| json(text, OP));
-        let parsed = parsed.filter(|it| it.as_ref().map_or(true, |it| it.contains_key("op")));
-        self.logs.skipped.others += usize::from(parsed.is_none());
-        let Err(problem) = parsed.as_ref()? else { return parsed };
-
-        // A process that restarts appends its record to the part of a line that the crash has left.
-        let start = text.rfind("\"restart\"").and_then(|at| text[..at].rfind('{'));
-        let appended = start.and_then(|start| json(&text[start..], OP).ok());
-        let appended = appended.filter(|it| it.get("op").is_some_and(|op| op == "restart"));
-        if appended.is_some() && matches!(problem, Problem::Syntax(_)) {
-            self.logs.skipped.cut_off.push(line);
-            return appended.map(Ok);
-        }
-        parsed
-    }
-
-    fn take(&mut self, line: Line, record: &Record) -> Result<(), Problem> {
-        let op = record["op"].as_str().unwrap_or_default();
-        let own: &[&str] = match op {
+    /// Checks the keys of a record, and takes what an `init` says.
+    pub(super) fn admit(&mut self, model: &Model<'_>, entry: &Entry) -> Result<(), Problem> {
+        let own: &[&str] = match entry.op() {
             "init" => &["version", "n", "parameters", "input"],
             "update" => &["round", "mailbox", "request", "coin"],
             "send" => &["round"],
             "restart" => &[],
             _ => return Err(Problem::key("op", "init, update, send or restart")),
         };
+
         // A misspelt key would never be compared.
-        let known = || own.iter().chain(&KEYS).copied();
-        if let Some(key) = record.keys().find(|key| known().all(|it| it != *key)) {
+        let known = || own.iter().chain(&KEYS).copied().chain(IGNORED.split(' '));
+        if let Some(key) = entry.0.keys().find(|key| known().all(|it| it != *key)) {
             return Err(Problem::key(
                 key,
                 format!("one of {}", Vec::from_iter(known()).join(", ")),
             ));
         }
-
-        if op == "init" {
-            self.set_up(record)?;
-        }
-        let p = self.process(record)?;
-        let state = self.state(record)?;
-        let action = match op {
-            "init" => Some(Action::Init),
-            "update" => Some(Action::Update(self.update(line, record)?)),
-            "restart" => Some(Action::Restart),
-            _ if state.is_empty() => None,
-            _ => return Err(Problem::key("state", "it in the record of an update, not of a send")),
-        };
-
-        let places = if op == "send" { self.places(record)? } else { self.places(&Record::new())? };
-        let messages = self.messages(line, "messages", record, &places)?;
-        let events = &mut self.logs.processes[p.index()].events;
-        events.extend(action.map(|action| Event { line, action, state }));
-        match events.last_mut().map(|event| &mut event.action) {
-            Some(Action::Send(earlier)) => earlier.extend(messages),
-            _ if messages.is_empty() => {}
-            _ => events.push(Event { line, action: Action::Send(messages), state: vec![] }),
-        }
-        Ok(())
+        if entry.op() == "init" { self.set_up(model, &entry.0) } else { Ok(()) }
     }
 
-    /// Takes the system and the input from an `init`.
-    fn set_up(&mut self, record: &Record) -> Result<(), Problem> {
+    fn set_up(&mut self, model: &Model<'_>, record: &Object) -> Result<(), Problem> {
         if record.get("version").is_some_and(|version| *version != VERSION) {
             return Err(Problem::key(
                 "version",
@@ -227,39 +126,69 @@ impl Parser<'_> {
         let expected = format!("the number of processes, from 1 to {MAX_PROCESSES}");
         let n = n.ok_or_else(|| Problem::key("n", expected))?;
 
-        if self.logs.processes.is_empty() {
-            self.logs.processes = vec![Log::default(); n];
+        if self.inputs.is_empty() {
+            self.inputs = vec![None; n];
         }
-        if n != self.logs.n() {
-            return Err(Problem::key("n", format!("{}, as in the first `init`", self.logs.n())));
+        if n != self.n() {
+            return Err(Problem::key("n", format!("{}, as in the first `init`", self.n())));
         }
-        let algorithm = self.model.algorithm();
-        let parameters =
-            self.value("parameters", record.get("parameters"), &algorithm.parameters)?;
-        if *self.logs.parameters.get_or_insert_with(|| parameters.clone()) != parameters {
+        let (parser, algorithm) = (Parser { model, system: self }, model.algorithm());
+        let parameters = parser.field("parameters", record, &algorithm.parameters)?;
+        let p = parser.pid("id", record.get("id"))?;
+        let input = parser.field("input", record, &algorithm.input)?;
+
+        if *self.parameters.get_or_insert_with(|| parameters.clone()) != parameters {
             return Err(Problem::key("parameters", "those of the first `init`"));
         }
-
-        let p = self.pid("id", record.get("id"))?;
-        let input = self.value("input", record.get("input"), &algorithm.input)?;
-        if self.logs.processes[p.index()].input.replace(input).is_some() {
+        if self.inputs[p.index()].replace(input).is_some() {
             let help = "log {\"op\":\"restart\"} when a process starts again";
             return Err(Problem::Sequence(format!("{p} has a second `init`; {help}")));
         }
         Ok(())
     }
+}
 
-    /// The process of a record: its `id`, or else that of the record before it.
-    fn process(&mut self, record: &Record) -> Result<Pid, Problem> {
-        if record.contains_key("id") && self.logs.n() > 0 {
-            self.current = Some(self.pid("id", record.get("id"))?);
+#[derive(Clone, Copy)]
+pub(super) struct Parser<'a> {
+    pub(super) model: &'a Model<'a>,
+    pub(super) system: &'a System,
+}
+
+impl Parser<'_> {
+    /// The process of a record: its `id`, or else the `current` one of its file.
+    pub(super) fn process(&self, entry: &Entry, current: &mut Option<Pid>) -> Result<Pid, Problem> {
+        if entry.0.contains_key("id") && self.system.n() > 0 {
+            *current = Some(self.pid("id", entry.0.get("id"))?);
         }
-        let started = self.current.filter(|p| self.logs.processes[p.index()].input.is_some());
+        let started = current.filter(|p| self.system.inputs[p.index()].is_some());
         started
             .ok_or_else(|| Problem::Sequence("the log of a process must begin with `init`".into()))
     }
 
-    fn state(&self, record: &Record) -> Result<Vec<(usize, Datum)>, Problem> {
+    /// The events of a record that was admitted: its step, and then its messages.
+    pub(super) fn events(&self, line: Line, p: Pid, entry: &Entry) -> Result<Vec<Event>, Problem> {
+        let record = &entry.0;
+        let state = self.state(record)?;
+        let action = match entry.op() {
+            "init" => Some(Action::Init),
+            "update" => Some(Action::Update(self.update((line, p), record)?)),
+            "restart" => Some(Action::Restart),
+            _ if state.is_empty() => None,
+            _ => return Err(Problem::key("state", "it in the record of an update, not of a send")),
+        };
+
+        let places =
+            if action.is_none() { self.places(record)? } else { self.places(&Object::new())? };
+        let messages = self.messages((line, p), "messages", record, &places)?;
+        let send = (!messages.is_empty()).then(|| Event {
+            line,
+            action: Action::Send(messages),
+            state: vec![],
+        });
+        Ok(action.map(|action| Event { line, action, state }).into_iter().chain(send).collect())
+    }
+
+    fn state(&self, record: &Object) -> Result<Vec<(usize, Datum)>, Problem> {
         let Some(state) = record.get("state") else { return Ok(vec![]) };
         let state =
             state.as_object().ok_or_else(|| Problem::key("state", "an object of fields"))?;
@@ -280,9 +209,9 @@ impl Parser<'_> {
         state.iter().map(read).collect()
     }
 
-    fn update(&self, line: Line, record: &Record) -> Result<Update, Problem> {
+    fn update(&self, at: (Line, Pid), record: &Object) -> Result<Update, Problem> {
         let request = Sort::Option(Box::new(self.model.algorithm().request.clone()));
-        let request = match self.value("request", record.get("request"), &request)? {
+        let request = match self.field("request", record, &request)? {
             Datum::Option(request) => request.as_deref().cloned(),
             _ => None,
         };
@@ -295,7 +224,7 @@ impl Parser<'_> {
             return Err(Problem::key("request", "none, because the round reads none"));
         }
 
-        let mailbox = self.messages(line, "mailbox", record, &places)?;
+        let mailbox = self.messages(at, "mailbox", record, &places)?;
         places.retain(|place| mailbox.iter().all(|message| message.in_round(*place).is_some()));
         if places.is_empty() {
             return Err(Problem::key("mailbox", "the messages of one round"));
@@ -304,7 +233,7 @@ impl Parser<'_> {
     }
 
     /// The rounds of the phase that have the name in a record, or all.
-    fn places(&self, record: &Record) -> Result<Vec<usize>, Problem> {
+    fn places(&self, record: &Object) -> Result<Vec<usize>, Problem> {
         let names = Vec::from_iter(self.model.algorithm().rounds.iter().map(|it| it.name.as_str()));
         let fits = |place: &usize| record.get("round").is_none_or(|name| name == names[*place]);
         let places = Vec::from_iter((0..names.len()).filter(fits));
@@ -317,9 +246,9 @@ impl Parser<'_> {
     /// The messages under `key`, by peer, as values of these rounds.
     fn messages(
         &self,
-        line: Line,
+        (line, own): (Line, Pid),
         key: &str,
-        record: &Record,
+        record: &Object,
         places: &[usize],
     ) -> Result<Vec<Message>, Problem> {
         let Some(messages) = record.get(key) else { return Ok(vec![]) };
@@ -333,8 +262,12 @@ impl Parser<'_> {
             let in_round =
                 |place: usize| self.value(key, Some(value), &self.model.round(place).message);
 
-            let readings = places.iter().filter_map(|place| Some((*place, in_round(*place).ok()?)));
-            let readings = Vec::from_iter(readings);
+            let (from, to) = if key == "mailbox" { (peer, own) } else { (own, peer) };
+            let reading = |&place: &usize| {
+                let value = in_round(place).ok()?;
+                Some(Reading { place, id: MessageId::of(from, to, place, &value), value })
+            };
+            let readings = Vec::from_iter(places.iter().filter_map(reading));
             if readings.is_empty() {
                 // A round without messages has the least helpful error.
                 let typical =
@@ -353,15 +286,22 @@ impl Parser<'_> {
         }
     }
 
+    /// The value under a key of a record, which a logger may have written as text.
+    fn field(&self, key: &str, record: &Object, sort: &Sort) -> Result<Datum, Problem> {
+        self.value(key, record.get(key), sort).or_else(|problem| {
+            let text = record
+                .get(key)
+                .and_then(Value::as_str)
+                .filter(|it| it.starts_with(['{', '[', '"']));
+            let parsed = text.and_then(|text| serde_json::from_str(text).ok());
+            parsed.map_or(Err(problem), |value| self.value(key, Some(&value), sort))
+        })
+    }
+
     /// A missing value is `null`.
     fn value(&self, key: &str, value: Option<&Value>, sort: &Sort) -> Result<Datum, Problem> {
-        let reader = Reader { n: self.logs.n() };
+        let reader = Reader { n: self.system.n() };
         let read = reader.read(value.unwrap_or(&Value::Null), sort);
         read.map_err(|unfit| Problem::Value(key.into(), unfit))
     }
-}
-
-/// Whether a line closes each brace that it opens. One that is cut off does not.
-fn is_balanced(text: &str) -> bool {
-    text.matches('{').count() <= text.matches('}').count()
 }

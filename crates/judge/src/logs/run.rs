@@ -1,21 +1,22 @@
-//! Executes the paths of all processes in lock-step, and evaluates the properties.
+//! Executes the paths of all processes in lock-step as they grow, and evaluates the properties.
 //!
 //! Every message arrives late, and a process waits for it in silent phases. This execution computes
 //! the messages anew, so it does not rely on the trackers.
 //!
 //! Example: p0 sends a request in phase 0 while p1 waits, and p1 receives it in phase 1.
 
+use super::events::{Event, MessageId};
 use super::handlers::Handlers;
-use super::path::{Decision, Move, Path};
-use super::records::{Action, Logs, Update};
-use super::tracker::Sent;
-use crate::lines::{Line, Problem};
+use super::path::Move;
+use crate::input::{Line, Problem};
+use crate::outcomes::Decision;
 use heardof_core::ir::Speaks;
 use heardof_core::machine::{Stuck, Subject};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Pid, Set};
 use rustc_hash::FxHashMap;
 use std::collections::VecDeque;
+use std::rc::Rc;
 
 /// The last rounds that are kept for a scenario.
 const KEPT_ROUNDS: usize = 48;
@@ -33,7 +34,7 @@ pub(super) struct Run {
     pub(super) first: Vec<Datum>,
     pub(super) last_rounds: VecDeque<Round>,
     /// The first round in which each message was sent.
-    pub(super) sent: FxHashMap<Sent, usize>,
+    pub(super) sent: FxHashMap<MessageId, usize>,
 }
 
 pub(super) struct Round {
@@ -42,97 +43,142 @@ pub(super) struct Round {
     pub(super) steps: Vec<Step>,
 }
 
-/// What one process does in a round. Events are indices.
+/// What one process does in a round.
 pub(super) struct Step {
-    pub(super) event: Option<usize>,
+    pub(super) event: Option<Rc<Event>>,
     pub(super) decision: Decision,
-    pub(super) restart: Option<(usize, Decision)>,
+    pub(super) restart: Option<(Rc<Event>, Decision)>,
 }
 
 /// The rest of a path.
-struct Cursor<'a> {
-    p: Pid,
-    moves: VecDeque<&'a Move>,
+#[derive(Default)]
+struct Cursor {
+    moves: VecDeque<Move>,
     /// The rest of a silent phase.
-    waiting: &'a [Decision],
+    waiting: VecDeque<Decision>,
+    /// Whether no more moves will come.
+    is_closed: bool,
 }
 
-/// With `until`, the run ends a phase after the last event of that process.
-pub(super) fn execute(
-    handlers: &Handlers<'_>,
-    logs: &Logs,
-    paths: &[Path],
-    until: Option<Pid>,
-) -> Result<Run, Problem> {
-    let processes = || Pid::all(logs.n());
-    let first = processes().map(|p| handlers.init(p, &logs.processes[p.index()].input));
-    let mut run = Run { first: first.collect::<Result<_, _>>()?, ..Run::default() };
-    let cursors = processes().zip(paths);
-    let cursors = cursors.map(|(p, path)| Cursor { p, moves: path.moves().into(), waiting: &[] });
-    let mut cursors = Vec::from_iter(cursors);
+pub(super) struct Execution<'a> {
+    handlers: &'a Handlers<'a>,
+    run: Run,
+    cursors: Vec<Cursor>,
+    system: SystemData,
+    idle_rounds: usize,
+    has_ended: bool,
+    /// Why a step had no result.
+    failure: Option<Stuck>,
+}
 
-    let mut system = SystemData {
-        now: run.first.clone(),
-        first: run.first.clone(),
-        round: 0,
-        parameters: handlers.parameters().clone(),
-        kernel: processes().collect(),
-        byzantine: Set::new(),
-    };
-    run.violated = violated(handlers, Speaks::State, Subject::State(&system));
-
-    // After two phases in which all wait, no further message can appear.
-    let mut idle_rounds = 0;
-    while run.violated.is_none() && idle_rounds <= 2 * handlers.rounds() {
-        let remaining = |cursors: &[Cursor<'_>]| cursors.iter().map(|it| it.moves.len()).sum();
-        let before: usize = remaining(&cursors);
-        let place = system.round % handlers.rounds();
-        let steps = cursors.iter_mut().map(|cursor| cursor.next(logs, place, &mut run));
-        let Some(steps) = steps.collect::<Option<Vec<_>>>() else { break };
-
-        let has_ended = until.is_some_and(|p| cursors[p.index()].next_event(logs).is_none());
-        idle_rounds = match (has_ended, remaining(&cursors) < before) {
-            (true, _) => idle_rounds + 2,
-            (false, true) => 0,
-            (false, false) => idle_rounds + 1,
+impl<'a> Execution<'a> {
+    pub(super) fn new(handlers: &'a Handlers<'a>, first: Vec<Datum>) -> Self {
+        let system = SystemData {
+            now: first.clone(),
+            first: first.clone(),
+            round: 0,
+            parameters: handlers.parameters().clone(),
+            kernel: Pid::all(first.len()).collect(),
+            byzantine: Set::new(),
         };
-        let round = Round { number: system.round, before: system.now.clone(), steps };
-        system = run.take(handlers, logs, system, round).map_err(stuck)?;
-    }
-
-    let missing = cursors.iter().filter_map(|cursor| cursor.next_event(logs));
-    run.first_missing = missing.min();
-    Ok(run)
-}
-
-/// Takes the steps of one path by itself.
-pub(super) fn repeat(
-    handlers: &Handlers<'_>,
-    logs: &Logs,
-    p: Pid,
-    path: &Path,
-) -> Result<(), Problem> {
-    let mut state = handlers.init(p, &logs.processes[p.index()].input)?;
-    let mut place = 0;
-
-    for step in path.moves() {
-        state = match step {
-            Move::Round(event, decision) => {
-                let at = (p, place);
-                handlers.send(p, place, &state).map_err(stuck)?;
-                place = (place + 1) % handlers.rounds();
-                handlers.update(at, &state, update(logs, p, *event), decision)
-            }
-            Move::Restart(_, decision) => handlers.restart(p, &state, decision),
-            Move::Wait(_) | Move::Passed(_) => continue,
+        let violated = violated(handlers, Speaks::State, Subject::State(&system));
+        Execution {
+            handlers,
+            cursors: first.iter().map(|_| Cursor::default()).collect(),
+            has_ended: violated.is_some(),
+            run: Run { first, violated, ..Run::default() },
+            system,
+            idle_rounds: 0,
+            failure: None,
         }
-        .map_err(stuck)?;
     }
-    Ok(())
+
+    pub(super) fn is_open(&self, p: Pid) -> bool {
+        !self.cursors[p.index()].is_closed
+    }
+
+    /// Continues the path of a process, unless it is closed.
+    pub(super) fn extend(&mut self, p: Pid, moves: &[Move], is_last: bool) {
+        let cursor = &mut self.cursors[p.index()];
+        // After the end, only the first event that was not reached matters.
+        let is_needless = self.has_ended && cursor.next_event().is_some();
+        if !cursor.is_closed && !is_needless {
+            cursor.moves.extend(moves.iter().cloned());
+        }
+        cursor.is_closed |= is_last;
+    }
+
+    /// Executes the rounds that the paths determine. With `until`, the run ends a phase after the last
+    /// event of that process.
+    pub(super) fn advance(&mut self, until: Option<Pid>) {
+        while !self.has_ended && self.cursors.iter().all(Cursor::is_ready) {
+            let remaining = |cursors: &[Cursor]| cursors.iter().map(|it| it.moves.len()).sum();
+            let before: usize = remaining(&self.cursors);
+            let place = self.system.round % self.handlers.rounds();
+            let steps = self.cursors.iter_mut().map(|cursor| cursor.next(place, &mut self.run));
+            let Some(steps) = steps.collect::<Option<Vec<_>>>() else {
+                self.has_ended = true;
+                return;
+            };
+
+            let is_past = until.is_some_and(|p| self.cursors[p.index()].next_event().is_none());
+            self.idle_rounds = match (is_past, remaining(&self.cursors) < before) {
+                (true, _) => self.idle_rounds + 2,
+                (false, true) => 0,
+                (false, false) => self.idle_rounds + 1,
+            };
+            let round = Round { number: self.system.round, before: self.system.now.clone(), steps };
+            match self.run.take(self.handlers, &self.system, round) {
+                Ok(system) => self.system = system,
+                Err(why) => self.failure = Some(why),
+            }
+
+            // After two phases in which all wait, no further message can appear.
+            let is_idle = self.idle_rounds > 2 * self.handlers.rounds();
+            self.has_ended = is_idle || self.run.violated.is_some() || self.failure.is_some();
+        }
+    }
+
+    /// All paths are closed.
+    pub(super) fn finish(mut self, until: Option<Pid>) -> Result<Run, Problem> {
+        self.advance(until);
+        self.run.first_missing = self.cursors.iter().filter_map(Cursor::next_event).min();
+        self.failure.map_or(Ok(self.run), |why| Err(stuck(why)))
+    }
 }
 
-pub(super) fn update(logs: &Logs, p: Pid, event: Option<usize>) -> Option<&Update> {
-    if let Action::Update(update) = &logs.event(p, event?).action { Some(update) } else { None }
+/// Takes the steps of one path by itself, so that a machine can record their branches.
+pub(super) struct Repetition {
+    p: Pid,
+    place: usize,
+    state: Result<Datum, Stuck>,
+}
+
+impl Repetition {
+    pub(super) fn new(p: Pid, first: Datum) -> Repetition {
+        Repetition { p, place: 0, state: Ok(first) }
+    }
+
+    pub(super) fn extend(&mut self, handlers: &Handlers<'_>, moves: &[Move]) {
+        for step in moves {
+            let Ok(state) = &self.state else { return };
+            self.state = match step {
+                Move::Round(event, decision) => {
+                    let (p, place) = (self.p, self.place);
+                    self.place = (place + 1) % handlers.rounds();
+                    let update = event.as_deref().and_then(Event::update);
+                    let sent = handlers.send(p, place, state);
+                    sent.and_then(|_| handlers.update((p, place), state, update, decision))
+                }
+                Move::Restart(_, decision) => handlers.restart(self.p, state, decision),
+                Move::Wait(_) | Move::Passed(_) => continue,
+            };
+        }
+    }
+
+    pub(super) fn finish(self) -> Result<(), Problem> {
+        self.state.map(drop).map_err(stuck)
+    }
 }
 
 fn stuck(why: Stuck) -> Problem {
@@ -147,38 +193,37 @@ fn violated(handlers: &Handlers<'_>, speaks: Speaks, subject: Subject<'_>) -> Op
 }
 
 impl Run {
-    fn pass(&mut self, logs: &Logs, p: Pid, event: usize) {
+    fn pass(&mut self, event: &Event) {
         self.events += 1;
-        self.last_line = Some(logs.event(p, event).line);
+        self.last_line = Some(event.line);
     }
 
     /// Executes a round, and returns the system after it.
     fn take(
         &mut self,
         handlers: &Handlers<'_>,
-        logs: &Logs,
-        old: SystemData,
+        old: &SystemData,
         round: Round,
     ) -> Result<SystemData, Stuck> {
         let place = round.number % handlers.rounds();
         let mut new = SystemData { round: old.round + 1, kernel: Set::new(), ..old.clone() };
-        for (p, step) in Pid::all(logs.n()).zip(&round.steps) {
+        for (p, step) in Pid::all(old.now.len()).zip(&round.steps) {
             let state = &old.now[p.index()];
             let outbox = handlers.send(p, place, state)?;
-            for q in Pid::all(logs.n()) {
+            for q in Pid::all(old.now.len()) {
                 if let Some(message) = outbox.message_to(q) {
-                    self.sent.entry((p, q, place, message.clone())).or_insert(round.number);
+                    self.sent.entry(MessageId::of(p, q, place, message)).or_insert(round.number);
                 }
             }
 
-            let event = update(logs, p, step.event);
+            let event = step.event.as_deref().and_then(Event::update);
             new.now[p.index()] = handlers.update((p, place), state, event, &step.decision)?;
         }
-        self.violated = violated(handlers, Speaks::Step, Subject::Step(&old, &new));
+        self.violated = violated(handlers, Speaks::Step, Subject::Step(old, &new));
 
         // The restarts after a round are a second step.
         let before_restarts = new.clone();
-        for (p, step) in Pid::all(logs.n()).zip(&round.steps) {
+        for (p, step) in Pid::all(old.now.len()).zip(&round.steps) {
             if let Some((_, decision)) = &step.restart {
                 new.now[p.index()] = handlers.restart(p, &new.now[p.index()], decision)?;
             }
@@ -198,63 +243,64 @@ impl Run {
     }
 }
 
-impl Cursor<'_> {
+impl Cursor {
+    /// Whether later moves cannot change its next step.
+    fn is_ready(&self) -> bool {
+        let mut rounds = self.moves.iter().filter(|next| matches!(next, Move::Round(..)));
+        self.is_closed || !self.waiting.is_empty() || rounds.nth(1).is_some()
+    }
+
     /// The step in the next round. `None` if the path has ended without a wait.
-    fn next(&mut self, logs: &Logs, place: usize, run: &mut Run) -> Option<Step> {
+    fn next(&mut self, place: usize, run: &mut Run) -> Option<Step> {
         loop {
-            if let [decision, rest @ ..] = self.waiting {
-                self.waiting = rest;
-                return Some(Step { event: None, decision: decision.clone(), restart: None });
+            if let Some(decision) = self.waiting.pop_front() {
+                return Some(Step { event: None, decision, restart: None });
+            }
+            if let Move::Wait(phase) = self.moves.front()?
+                && !self.can_go_on(place, run)
+            {
+                self.waiting.extend(phase.iter().cloned());
+                continue;
             }
 
-            match *self.moves.front()? {
-                Move::Wait(phase) if !self.can_go_on(logs, place, run) => {
-                    self.waiting = phase;
-                    continue;
-                }
+            match self.moves.pop_front()? {
                 Move::Wait(_) => {}
-                Move::Passed(event) => run.pass(logs, self.p, *event),
+                Move::Passed(event) => run.pass(&event),
                 Move::Restart(..) => unreachable!("it is a part of the round before it"),
                 Move::Round(event, decision) => {
-                    self.moves.pop_front();
-                    event.iter().for_each(|event| run.pass(logs, self.p, *event));
-                    let restart = self.restart(logs, run);
-                    return Some(Step { event: *event, decision: decision.clone(), restart });
+                    event.iter().for_each(|event| run.pass(event));
+                    return Some(Step { event, decision, restart: self.restart(run) });
                 }
             }
-            self.moves.pop_front();
         }
     }
 
     /// Whether the messages of the move behind a wait were sent in earlier phases.
-    fn can_go_on(&self, logs: &Logs, place: usize, run: &Run) -> bool {
+    fn can_go_on(&self, place: usize, run: &Run) -> bool {
         let Some(Move::Round(Some(event), _)) = self.moves.get(1) else { return false };
-        logs.event(self.p, *event).mailbox().iter().all(|message| {
-            let value = message.in_round(place).cloned();
-            value.is_some_and(|value| run.sent.contains_key(&(message.peer, self.p, place, value)))
-        })
+        let mut readings = event.mailbox().iter().map(|message| message.in_round(place));
+        readings.all(|reading| reading.is_some_and(|it| run.sent.contains_key(&it.id)))
     }
 
     /// Takes the restart that follows the round, if there is one.
-    fn restart(&mut self, logs: &Logs, run: &mut Run) -> Option<(usize, Decision)> {
+    fn restart(&mut self, run: &mut Run) -> Option<(Rc<Event>, Decision)> {
         while let Some(Move::Passed(event)) = self.moves.front() {
-            run.pass(logs, self.p, *event);
+            run.pass(event);
             self.moves.pop_front();
         }
 
         let Move::Restart(event, decision) = self.moves.front()? else { return None };
-        let restart = (*event, decision.clone());
-        run.pass(logs, self.p, *event);
+        let restart = (event.clone(), decision.clone());
+        run.pass(event);
         self.moves.pop_front();
         Some(restart)
     }
 
-    fn next_event(&self, logs: &Logs) -> Option<Line> {
-        let event = self.moves.iter().find_map(|next| match next {
-            Move::Round(event, _) => *event,
-            Move::Restart(event, _) | Move::Passed(event) => Some(*event),
+    fn next_event(&self) -> Option<Line> {
+        self.moves.iter().find_map(|next| match next {
+            Move::Round(event, _) => event.as_ref().map(|event| event.line),
+            Move::Restart(event, _) | Move::Passed(event) => Some(event.line),
             Move::Wait(_) => None,
-        });
-        event.map(|event| logs.event(self.p, event).line)
+        })
     }
 }

@@ -6,22 +6,29 @@
 //!
 //! Example: an unreported coin leaves two states, until a message shows its side.
 
-use super::handlers::{Handlers, Outcomes, TooMany};
-use super::path::{Decision, Move, Path};
-use super::records::{Action, Event, Message, Update};
-use crate::lines::{Line, Problem};
-use heardof_conform::{Difference, Part, fields};
+use super::events::{Action, Event, Message, MessageId, Update};
+use super::handlers::Handlers;
+use super::path::{Move, Path};
+use crate::conform::{Part, fields};
+use crate::gaps::{Gap, Gaps};
+use crate::input::Line;
+use crate::outcomes::{Decision, Difference, Outcomes, TooMany};
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
 use rustc_hash::FxHashSet;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// The most states that explain a log up to some line.
 pub const MAX_STATES: usize = 1 << 12;
 
-/// A message that a possibility in the run has sent: sender, receiver, round of the phase and value.
-pub(super) type Sent = (Pid, Pid, usize, Datum);
+/// The most outcomes of one event. Many of them may be equal, or differ from what is reported.
+const MAX_OUTCOMES: usize = 16 * MAX_STATES;
+/// The moves after which the paths are cut, at least.
+const MIN_UNCUT: usize = 256;
+
+/// The messages that the possibilities in the run have sent.
+pub(super) type Sent = FxHashSet<MessageId>;
 
 /// Why an event is not accepted.
 #[derive(Debug)]
@@ -76,8 +83,11 @@ pub(super) struct Tracker<'a> {
     p: Pid,
     /// It is never empty. Those in the run come first.
     possible: Rc<[Possibility]>,
-    /// The messages that it has logged, by receiver. It may repeat them at any time.
-    logged: FxHashSet<(Pid, Datum)>,
+    /// Each reading of the messages that it has logged. It may repeat them at any time.
+    logged: FxHashSet<MessageId>,
+    /// How many moves were cut off, and the length of the paths at the next attempt.
+    cut: usize,
+    next_cut: usize,
 }
 
 impl From<TooMany> for Rejection {
@@ -87,14 +97,10 @@ impl From<TooMany> for Rejection {
 }
 
 impl<'a> Tracker<'a> {
-    pub(super) fn new(
-        handlers: &'a Handlers<'a>,
-        p: Pid,
-        input: &Option<Datum>,
-    ) -> Result<Self, Problem> {
-        let point = Point::new(0, false, handlers.init(p, input)?);
-        let first = Possibility { point, is_in_run: true, path: Path::default() };
-        Ok(Tracker { handlers, p, possible: Rc::new([first]), logged: FxHashSet::default() })
+    pub(super) fn new(handlers: &'a Handlers<'a>, p: Pid, first: Datum) -> Self {
+        let point = Point::new(0, false, first);
+        let possible = Rc::new([Possibility { point, is_in_run: true, path: Path::default() }]);
+        Tracker { handlers, p, possible, logged: FxHashSet::default(), cut: 0, next_cut: MIN_UNCUT }
     }
 
     pub(super) fn is_in_run(&self) -> bool {
@@ -110,46 +116,70 @@ impl<'a> Tracker<'a> {
         std::mem::replace(&mut self.possible, possible)
     }
 
-    /// A path that explains the events so far. If possible, it ends with a wait.
-    pub(super) fn settled(&self) -> Path {
+    /// From time to time, the new moves that all possibilities share.
+    pub(super) fn cut(&mut self) -> Vec<Move> {
+        let first = &self.possible[0].path;
+        if first.length() < self.next_cut {
+            return vec![];
+        }
+
+        let common = self.possible.iter().fold(first.clone(), |common, it| common.common(&it.path));
+        let moves = common.moves(self.cut);
+        common.cut();
+        self.cut = common.length();
+        // Paths that stay apart are compared ever more rarely.
+        self.next_cut = first.length() + MIN_UNCUT.max(first.length() - self.cut);
+        moves
+    }
+
+    /// The other moves of a path that explains the events so far. If possible, it ends with a wait.
+    pub(super) fn settled(&self) -> Vec<Move> {
         let waiting = self.closure(&[]).ok().and_then(|closure| {
             let is_as_good = |k: &usize| closure.all[*k].is_in_run == self.is_in_run();
             (0..closure.all.len()).filter(is_as_good).find_map(|k| self.waiting(&closure, k))
         });
-        waiting.unwrap_or_else(|| self.possible[0].path.clone())
+        waiting.unwrap_or_else(|| self.possible[0].path.clone()).moves(self.cut)
     }
 
-    /// Takes the event with this index. After a rejection, nothing has changed.
+    /// Takes the next event. After a rejection, nothing has changed.
     pub(super) fn accept(
         &mut self,
-        index: usize,
-        event: &Event,
-        sent: &mut FxHashSet<Sent>,
+        event: &Rc<Event>,
+        sent: &mut Sent,
+        gaps: &mut Gaps,
     ) -> Result<(), (Line, Rejection)> {
         let outcomes = match &event.action {
-            Action::Init => Ok(passed(self.possible.to_vec(), index)),
-            Action::Update(update) => self.updated(index, update, sent),
-            Action::Restart => self.restarted(index),
-            Action::Send(messages) => Ok(passed(self.sending(event.line, messages, sent)?, index)),
+            Action::Init => Ok(passed(self.possible.to_vec(), event)),
+            Action::Update(update) => self.updated(event, update, sent),
+            Action::Restart => self.restarted(event),
+            Action::Send(messages) => {
+                let new = self.new_among(messages, sent, gaps);
+                Ok(passed(self.sending(event.line, &new, sent)?, event))
+            }
         };
-        let outcomes = outcomes.and_then(|outcomes| reporting(outcomes, &event.state));
         let mut outcomes = outcomes.map_err(|rejection| (event.line, rejection))?;
+        if outcomes.all.is_empty() {
+            return Err((event.line, Rejection::NoStep(outcomes.panic)));
+        }
 
-        outcomes.sort_by_key(|it| !it.is_in_run);
-        let mut seen = BTreeSet::new();
-        outcomes.retain(|it| seen.insert(it.point.clone()));
-        self.possible = outcomes.into();
+        for (field, actual) in &event.state {
+            let compared = outcomes
+                .compare(Part::Field(*field), actual, |it| &fields(&it.point.state)[*field]);
+            compared.map_err(|difference| (event.line, Rejection::State(difference)))?;
+        }
+        outcomes.all.sort_by_key(|it| !it.is_in_run);
+        self.possible = outcomes.distinct(|it| it.point.clone()).into();
         Ok(())
     }
 
     fn updated(
         &self,
-        index: usize,
+        event: &Rc<Event>,
         update: &Update,
-        sent: &FxHashSet<Sent>,
-    ) -> Result<Vec<Possibility>, Rejection> {
+        sent: &Sent,
+    ) -> Result<Outcomes<Possibility>, Rejection> {
         let closure = self.closure(&[])?;
-        let mut results = Results::default();
+        let mut outcomes = Outcomes::new(MAX_OUTCOMES);
 
         for (k, old) in closure.all.iter().enumerate() {
             let Point { place, state, .. } = &old.point;
@@ -157,59 +187,69 @@ impl<'a> Tracker<'a> {
                 continue;
             }
 
-            let is_sent = |message: &Message| {
-                let value = message.in_round(*place).cloned();
-                value.is_some_and(|value| sent.contains(&(message.peer, self.p, *place, value)))
-            };
+            let is_sent =
+                |it: &Message| it.in_round(*place).is_some_and(|it| sent.contains(&it.id));
             let in_run = match &update.mailbox[..] {
                 _ if !old.is_in_run => None,
                 [] => Some(old.path.clone()),
                 mailbox => mailbox.iter().all(is_sent).then(|| self.waiting(&closure, k)).flatten(),
             };
 
-            let outcomes = self.handlers.updates((self.p, *place), state, Some(update))?;
-            results.add(outcomes, |decision, state| Possibility {
+            let path = in_run.as_ref().unwrap_or(&old.path);
+            let outcome = |decision, state| Possibility {
                 point: Point::new(self.next_place(*place), true, state),
                 is_in_run: in_run.is_some(),
-                path: in_run.as_ref().unwrap_or(&old.path).then(Move::Round(Some(index), decision)),
-            })?;
+                path: path.then(Move::Round(Some(event.clone()), decision)),
+            };
+            self.handlers.updates((self.p, *place), state, Some(update), &mut outcomes, outcome)?;
         }
-        results.finish()
+        Ok(outcomes)
     }
 
-    fn restarted(&self, index: usize) -> Result<Vec<Possibility>, Rejection> {
-        let mut results = Results::default();
+    fn restarted(&self, event: &Rc<Event>) -> Result<Outcomes<Possibility>, Rejection> {
+        let mut outcomes = Outcomes::new(MAX_OUTCOMES);
         for old in self.closure(&[])?.all.iter().filter(|it| it.point.may_restart) {
-            let outcomes = self.handlers.restarts(self.p, &old.point.state)?;
-            results.add(outcomes, |decision, state| Possibility {
+            let outcome = |decision, state| Possibility {
                 point: Point::new(old.point.place, false, state),
                 is_in_run: old.is_in_run,
-                path: old.path.then(Move::Restart(index, decision)),
-            })?;
+                path: old.path.then(Move::Restart(event.clone(), decision)),
+            };
+            self.handlers.restarts(self.p, &old.point.state, &mut outcomes, outcome)?;
         }
-        results.finish()
+        Ok(outcomes)
     }
 
-    /// The possibilities whose silent rounds send all new messages, in any order.
+    /// The messages that repeat no earlier one. An equal value of another round is another message.
+    fn new_among<'m>(
+        &self,
+        messages: &'m [Message],
+        sent: &Sent,
+        gaps: &mut Gaps,
+    ) -> Vec<&'m Message> {
+        let mut in_batch = FxHashSet::default();
+        let is_new = |message: &&Message| {
+            let is_logged = message.ids().any(|id| self.logged.contains(&id));
+            // It names a round, and the earlier message was only ever explained in another.
+            if is_logged && !message.ids().any(|id| sent.contains(&id)) {
+                gaps.add(Gap::Repeated, message.line);
+            }
+            !is_logged && in_batch.insert(Vec::from_iter(message.ids()))
+        };
+        messages.iter().filter(is_new).collect()
+    }
+
+    /// The possibilities whose silent rounds send these messages, in any order.
     fn sending(
         &mut self,
         line: Line,
-        messages: &[Message],
-        sent: &mut FxHashSet<Sent>,
+        new: &[&Message],
+        sent: &mut Sent,
     ) -> Result<Vec<Possibility>, (Line, Rejection)> {
-        let keys = |message: &Message| {
-            Vec::from_iter(message.readings.iter().map(|(_, value)| (message.peer, value.clone())))
-        };
-        let mut in_batch = BTreeSet::new();
-        let new = Vec::from_iter(messages.iter().filter(|message| {
-            let keys = keys(message);
-            !keys.iter().any(|key| self.logged.contains(key)) && in_batch.insert(keys)
-        }));
         if new.is_empty() {
             return Ok(self.possible.to_vec());
         }
 
-        let closure = self.closure(&new).map_err(|rejection| (line, rejection))?;
+        let closure = self.closure(new).map_err(|rejection| (line, rejection))?;
         let found =
             |it: &Possibility| it.point.senders.iter().take_while(|it| it.is_some()).count();
         let most = closure.all.iter().map(found).max().unwrap_or(0);
@@ -223,9 +263,8 @@ impl<'a> Tracker<'a> {
         outcomes.retain(|it| found(it) == most);
         let senders = outcomes[0].point.senders.clone();
         for (message, place) in new.iter().zip(senders.iter().flatten()) {
-            let value = message.in_round(*place).expect("that round has sent it").clone();
-            sent.insert((self.p, message.peer, *place, value));
-            self.logged.extend(keys(message));
+            sent.insert(message.in_round(*place).expect("that round has sent it").id);
+            self.logged.extend(message.ids());
         }
         for it in &mut outcomes {
             it.is_in_run &= std::mem::take(&mut it.point.senders) == senders;
@@ -244,7 +283,8 @@ impl<'a> Tracker<'a> {
         };
         let expected = BTreeMap::from_iter(possible.filter_map(message));
         let expected = expected.into_iter().map(|(value, place)| (place, value)).collect();
-        Rejection::Message { to: missing.peer, actual: missing.readings[0].clone(), expected }
+        let actual = (missing.readings[0].place, missing.readings[0].value.clone());
+        Rejection::Message { to: missing.peer, actual, expected }
     }
 
     /// Follows silent rounds until they lead to nothing new, and notes which send the `wanted`.
@@ -260,9 +300,15 @@ impl<'a> Tracker<'a> {
             while let Some(old) = closure.all.get(closure.edges.len()).cloned() {
                 let Point { place, state, senders, .. } = old.point;
                 let mut edges = vec![];
-                for (decision, state) in
-                    self.handlers.updates((self.p, place), &state, None)?.states
-                {
+                let mut outcomes = Outcomes::new(MAX_OUTCOMES);
+                self.handlers.updates(
+                    (self.p, place),
+                    &state,
+                    None,
+                    &mut outcomes,
+                    |how, it| (how, it),
+                )?;
+                for (decision, state) in outcomes.all {
                     let next = Point::new(self.next_place(place), true, state);
                     let next = self.noting(Point { senders: senders.clone(), ..next }, wanted);
                     let path = || old.path.then(Move::Round(None, decision.clone()));
@@ -285,7 +331,7 @@ impl<'a> Tracker<'a> {
         };
 
         for (message, sender) in wanted.iter().zip(&mut point.senders) {
-            let value = message.in_round(point.place);
+            let value = message.in_round(point.place).map(|reading| &reading.value);
             if sender.is_none() && value.is_some() && value == outbox.message_to(message.peer) {
                 *sender = Some(point.place);
                 point.may_restart = false;
@@ -344,50 +390,7 @@ impl Closure {
     }
 }
 
-/// The outcomes of an event in all possibilities.
-#[derive(Default)]
-struct Results {
-    all: Vec<Possibility>,
-    panic: Option<Stuck>,
-}
-
-impl Results {
-    /// Many of them may be equal, or differ from what is reported.
-    const MAX: usize = 16 * MAX_STATES;
-
-    fn add(
-        &mut self,
-        outcomes: Outcomes,
-        possibility: impl Fn(Decision, Datum) -> Possibility,
-    ) -> Result<(), TooMany> {
-        self.panic = outcomes.panic.or(self.panic.take());
-        self.all.extend(outcomes.states.into_iter().map(|(how, state)| possibility(how, state)));
-        if self.all.len() > Results::MAX { Err(TooMany) } else { Ok(()) }
-    }
-
-    fn finish(self) -> Result<Vec<Possibility>, Rejection> {
-        if self.all.is_empty() { Err(Rejection::NoStep(self.panic)) } else { Ok(self.all) }
-    }
-}
-
-fn passed(mut possible: Vec<Possibility>, index: usize) -> Vec<Possibility> {
-    possible.iter_mut().for_each(|it| it.path = it.path.then(Move::Passed(index)));
-    possible
-}
-
-/// The possibilities that have the reported fields.
-fn reporting(
-    mut possible: Vec<Possibility>,
-    reported: &[(usize, Datum)],
-) -> Result<Vec<Possibility>, Rejection> {
-    for (field, actual) in reported {
-        let value = |it: &Possibility| fields(&it.point.state)[*field].clone();
-        if possible.iter().all(|it| value(it) != *actual) {
-            let expected = Vec::from_iter(BTreeSet::from_iter(possible.iter().map(value)));
-            let part = Part::Field(*field);
-            return Err(Rejection::State(Difference { part, expected, actual: actual.clone() }));
-        }
-        possible.retain(|it| value(it) == *actual);
-    }
-    Ok(possible)
+fn passed(mut possible: Vec<Possibility>, event: &Rc<Event>) -> Outcomes<Possibility> {
+    possible.iter_mut().for_each(|it| it.path = it.path.then(Move::Passed(event.clone())));
+    Outcomes::of(possible)
 }

@@ -2,9 +2,35 @@
 
 use super::Files;
 use heardof_sim::Chance;
+use heardof_test_support::by_tier;
 use serde_json::{Value, json};
 
 const LOCK: &str = include_str!("../../../../../testdata/objects/lock.rs");
+
+const QUEUE: &str = "use heardof::objects::*;
+use heardof::prelude::*;
+use heardof_algorithms::Replicated;
+
+#[derive(Data, Copy)]
+pub enum Op { Offer(u64), Poll }
+
+#[derive(Data, Default)]
+pub struct Queue { items: Vec<u64> }
+
+#[pure]
+impl Sequential<Op, Option<u64>> for Queue {
+    fn apply(&mut self, operation: &Op) -> Option<u64> {
+        match *operation {
+            Op::Offer(item) => self.items.push(item),
+            Op::Poll if !self.items.is_empty() => return Some(self.items.remove(0)),
+            Op::Poll => {}
+        }
+        None
+    }
+}
+
+heardof::cli!(Replicated<Queue, Op, Option<u64>>);
+";
 
 /// `0 invoke write 1; 0 ok` as JSON lines. An `invoke` has `f`, and then each may have a value.
 fn history(records: &str) -> String {
@@ -32,13 +58,16 @@ fn each_kind_of_end_has_its_meaning() {
         ("0 invoke write 1; 0 info; 1 invoke read; 1 ok null; 1 invoke read; 1 ok 1", 0),
         ("0 invoke write 1; 0 info; 1 invoke read; 1 ok 1; 1 invoke read; 1 ok null", 1),
         ("0 invoke write 1; 0 fail; 1 invoke read; 1 ok 1", 1),
-        ("0 invoke write 1; 0 invoke read; 0 ok 1", 0),
+        ("0 invoke write 1; 0 invoke read; 0 ok 1", 3),
+        ("0 invoke write 1; 1 invoke read; 1 ok 1", 0),
+        ("0 invoke write 1; 0 ok 7", 3),
+        ("0 invoke write [7,1]; 0 ok; 0 invoke read [8,null]; 0 ok [8,null]", 2),
         ("1 invoke read; 1 ok 1; 0 invoke write 1", 1),
         ("0 invoke cas [null,1]; 0 ok; 0 invoke cas [null,2]; 0 ok false", 0),
         ("0 invoke cas [null,1]; 0 ok false", 1),
         ("0 invoke write 1; 0 ok; 0 invoke read; 0 ok \"1\"", 1),
         ("0 invoke write 1; 0 info", 3),
-        ("0 invoke write 1; 0 ok; 0 invoke read; 0 ok", 0),
+        ("0 invoke write 1; 0 ok; 0 invoke read; 0 ok", 3),
         ("0 invoke write 1; 0 ok; 0 invoke read; 0 ok 1.0", 0),
         ("0 invoke write 1; 0 info; 0 invoke cas [null,2]; 0 ok false", 0),
         ("0 invoke write 100000000000000000001", 2),
@@ -94,6 +123,123 @@ fn keys_are_judged_apart_and_files_are_merged_by_time() {
     files.with("b", timed("0 invoke get; 0 ok null", 1)).expect("judge map a b", 0, &[]);
     files.with("b", timed("0 invoke get; 0 ok null", 20)).expect("judge map a b", 1, &["b:2"]);
     files.expect("judge map a h", 2, &["common clock"]);
+    files.with("b", "").expect("judge map a b", 3, &["1 file without a record", "--allow unread"]);
+
+    let read_first = timed("1 invoke get; 1 ok 1", 20) + "\n" + &files.read("a");
+    files.with("b", read_first).expect("judge map b", 2, &["b:3", "--order time"]);
+    files.expect("judge map b --order time", 0, &[]);
+    files.expect("judge map b --order lines", 1, &[]);
+
+    let tie = |time| files.read("a") + "\n" + &timed("0 invoke get; 0 ok null", time);
+    files.with("b", tie(11)).expect("judge map b --order time", 1, &["b:4"]);
+    files.with("b", tie(10)).expect("judge map b", 2, &["b:3", "no earlier time"]);
+
+    let keyed = |first: &str, second: &str| {
+        let with =
+            |records, key| history(records).replace("\"f\"", &format!("\"key\":{key},\"f\""));
+        with("0 invoke put 1; 0 ok", first) + &with("0 invoke get; 0 ok null", second)
+    };
+    files.with("h", keyed(r#"{"a":1,"b":2}"#, r#"{"b":2.0,"a":1}"#)).expect("judge map h", 1, &[]);
+    files.with("h", keyed("1", "\"1\"")).expect("judge map h", 3, &["--allow assumed"]);
+    files.with("h", keyed("1", "null")).expect("judge map h", 3, &["--allow assumed"]);
+}
+
+#[test]
+fn each_object_has_its_operations_and_its_initial_value() {
+    let files = Files::new("objects");
+    for (object, records, code) in [
+        ("register --initial 5", "0 invoke read; 0 ok 5", 0),
+        ("map --initial \"a\"", "0 invoke append \"b\"; 0 ok; 0 invoke get; 0 ok \"ab\"", 0),
+        ("queue --initial [1]", "0 invoke offer 2; 0 ok 2; 0 invoke poll; 0 ok 1", 0),
+        ("queue --initial [1]", "0 invoke enqueue 2; 0 ok; 0 invoke dequeue; 0 ok 2", 1),
+        ("queue --initial 1", "0 invoke poll; 0 ok 1", 2),
+        ("set --initial [2]", "0 invoke add 1; 0 ok true; 0 invoke read; 0 ok [2,1]", 0),
+        ("set", "0 invoke add 1; 0 ok; 0 invoke add 1; 0 ok true", 1),
+        ("set", "0 invoke add 1; 0 ok; 0 invoke remove 1; 0 ok; 0 invoke contains 1; 0 ok true", 1),
+        ("counter --initial -1", "0 invoke add 3; 0 ok 3; 0 invoke read; 0 ok 2", 0),
+        ("counter", "0 invoke add 3; 0 ok; 0 invoke read; 0 ok 0", 1),
+        ("lock --initial true", "0 invoke acquire; 0 ok false; 0 invoke release; 0 ok", 0),
+        ("lock", "0 invoke acquire; 0 ok; 1 invoke acquire; 1 ok", 1),
+    ] {
+        files.with("h", history(records)).expect(&format!("judge {object} h"), code, &[]);
+    }
+}
+
+/// The records of [`STALE`], as other programs write them.
+fn formats() -> Vec<String> {
+    let records = Vec::from_iter(history(STALE).lines().map(String::from));
+    let each = |line: &dyn Fn(&String) -> String| String::from_iter(records.iter().map(line));
+    let array = format!("[{}]", records.join(","));
+    let edn = |record: &String| {
+        let record: Value = serde_json::from_str(record).expect("it is JSON");
+        let members = record.as_object().expect("an object").iter().map(|(key, value)| {
+            format!(":{key}  {}", value.as_str().map_or(value.to_string(), |it| format!(":{it}")))
+        });
+        let error = r##":error [1N 1.5M ##Inf "\u00e9\f}" \} #"\d" {"type" "ok"}]"##;
+        format!("#jepsen.history.Op{{{},\n {error}}}\n", Vec::from_iter(members).join("\n "))
+    };
+    let discarded =
+        "; {:process 5, :type :ok}\n#_{:process 5, :type :invoke, :f :write, :value 1}\n";
+
+    vec![
+        history(STALE),
+        each(&|record| {
+            format!("{}\n", json!({ "level": "INFO", "fields": { "message": record } }))
+        }),
+        each(&|record| format!("[12:00] app{{id=1}}: record={} thread=2\n", json!(record))),
+        each(&|record| format!("\u{1b}[32mINFO\u{1b}[0m {record} thread=2\nconnected\n")),
+        format!("{:#}", serde_json::from_str::<Value>(&array).expect("it is JSON")),
+        format!("{discarded}({})", each(&edn)),
+        array,
+    ]
+}
+
+#[test]
+fn records_are_found_in_arrays_over_several_lines_and_inside_loggers() {
+    let files = Files::new("formats");
+    for text in formats() {
+        files.with("h", &text).expect("judge register h", 1, &["has 3 calls"]);
+    }
+
+    let (code, output) = crate::files::run(&files.0, "judge register -", &history(STALE));
+    assert!(code == Some(1) && output.contains("stdin:6"), "{output}");
+
+    let log = "{:gen ({:type :invoke, :f :read}\nINFO 0\t:invoke\t:write\t1\nINFO 0\t:ok\t:write\t1\n \
+               :last-op {:process 0, :type :ok, :f :write}\n";
+    files.with("h", log).expect("judge register h", 0, &["1 answered"]);
+}
+
+/// Without its last record, the history is right. So each damage there has to be noticed.
+#[test]
+#[ignore = "slow"]
+fn a_damaged_history_does_not_pass() {
+    let files = Files::new("damaged");
+    let mut chance = Chance::of(1, 0);
+    for text in formats() {
+        let places = Vec::from_iter(text.rfind("read").expect("it has a read")..text.len());
+        for _ in 0..by_tier(15, 1000) {
+            let mut bytes = text.clone().into_bytes();
+            bytes[*chance.of_these(&places)] = *chance.of_these(b"x\"{}[ \n\xff");
+            let (code, output) =
+                crate::files::run(&files.with("h", &bytes).0, "judge register h", "");
+            assert!(matches!(code, Some(1..=3)), "{}\n{output}", String::from_utf8_lossy(&bytes));
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_update_of_a_model_may_repeat_its_argument() {
+    let files = Files::new("echo");
+    files.with("queue.rs", QUEUE);
+    for (records, code) in [
+        ("0 invoke offer 1; 0 ok 1; 0 invoke offer 2; 0 ok; 0 invoke poll; 0 ok 1", 0),
+        ("0 invoke offer 1; 0 ok 2; 0 invoke poll; 0 ok 1", 1),
+        ("0 invoke offer 1; 0 ok 1; 0 invoke poll; 0 ok null", 1),
+        ("0 invoke offer 1; 0 ok; 0 invoke poll; 0 ok", 3),
+    ] {
+        files.with("h", history(records)).expect("judge queue.rs h", code, &[]);
+    }
 }
 
 #[test]
@@ -126,7 +272,8 @@ fn the_object_of_a_model_judges_its_calls() {
 
     files.with("h", calls("2; 1 ok null")).expect("judge lock.rs h", 0, &["2 acquire"]);
     files.with("h", calls("2; 1 ok 2")).expect("judge lock.rs h", 1, &["h:4"]);
-    files.with("h", calls("2; 1 ok")).expect("judge lock.rs h", 0, &["never compared: 1 answer"]);
+    files.with("h", calls("2; 1 ok")).expect("judge lock.rs h", 3, &["never compared: 1 answer"]);
+    files.expect("judge lock.rs h --allow uncompared", 0, &["never compared: 1 answer"]);
     files.with("h", calls("300")).expect("judge lock.rs h", 2, &["h:3", "u8"]);
     files.expect("judge raft h", 2, &["Linearizable"]);
 }

@@ -107,10 +107,19 @@ fn logs_pass_as_crashes_and_other_loggers_leave_them() {
     with_logs("noisy", KAFKA, [&noisy, &second]).expect(JUDGE, 0, &["skipped: "]);
 
     let middle = second[..second.len() / 2].rfind("\"state\"").expect("it has updates");
-    let words = ["cut off: 1 record", "assumed to be sent after the end of a log"];
-    with_logs("cut", KAFKA, [&first, &second[..middle]]).expect(JUDGE, 0, &words);
+    let words = ["not read: 1 record cut off", "sent after the end of the sender's log"];
+    let files = with_logs("cut", KAFKA, [&first, &second[..middle]]);
+    files.expect(JUDGE, 3, &["--allow unread,assumed"]);
+    files.expect(&format!("{JUDGE} --allow unread,assumed"), 0, &words);
 
-    with_logs("absent", KAFKA, [&first, ""]).expect(JUDGE, 3, &["p1 has no log"]);
+    with_logs("absent", KAFKA, [&first, ""]).expect(JUDGE, 3, &["1 log missing"]);
+
+    let traced = |line| format!("{}\n", json!({ "level": "INFO", "fields": { "message": line } }));
+    let traced = String::from_iter(second.lines().map(traced));
+    with_logs("traced", KAFKA, [&first, &traced]).expect(JUDGE, 0, &["explains all"]);
+
+    let garbled = format!("{second}{}\n", json!({ "oq": "update", "state": { "epoch": 0 } }));
+    with_logs("garbled", KAFKA, [&first, &garbled]).expect(JUDGE, 3, &["a damaged record"]);
 
     let damaged = format!("{}\n{}", &second[..middle], second.lines().last().expect("a line"));
     with_logs("damaged", KAFKA, [&first, &damaged]).expect(JUDGE, 2, &["malformed"]);
@@ -157,11 +166,29 @@ fn a_restart_keeps_what_the_model_keeps() {
     };
     let other = r#"{"op":"init","id":1,"n":2,"input":"Empty"}"#;
 
-    with_logs("kept", ELECTION, [&log(1), other]).expect(JUDGE, 0, &["cut off: 1 record"]);
+    let kept = with_logs("kept", ELECTION, [&log(1), other]);
+    kept.expect(&format!("{JUDGE} --allow unread"), 0, &["1 record cut off"]);
     let files = with_logs("lost", ELECTION, [&log(0), other]);
     files.expect(JUDGE, 1, &["p0:3: p0 reports another `term`"]);
     files.expect("replay election-failure.scenario m.rs", 1, &["`expect p0.term = 0`"]);
 
     let misspelt = log(1).replace("request", "reqest");
     with_logs("misspelt", ELECTION, [&misspelt, other]).expect(JUDGE, 2, &["p0:2: \"reqest\""]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_equal_value_in_another_round_is_another_message() {
+    let request = json!({ "1": { "term": 1, "body": { "Vote": { "last": [0, 0] } } } });
+    let log = |rounds: [&str; 2]| {
+        let sends =
+            rounds.map(|round| json!({ "op": "send", "round": round, "messages": request }));
+        let init =
+            r#"{"op":"init","id":0,"n":2,"input":"Empty"}{"op":"update","request":"Election"}"#;
+        format!("{init}\n{}\n{}\n", sends[0], sends[1])
+    };
+    let other = r#"{"op":"init","id":1,"n":2,"input":"Empty"}"#;
+
+    with_logs("repeated", ELECTION, [&log(["Ask", "Ask"]), other]).expect(JUDGE, 0, &[]);
+    with_logs("round", ELECTION, [&log(["Ask", "Answer"]), other]).expect(JUDGE, 1, &["p0:3"]);
 }

@@ -2,7 +2,7 @@
 //!
 //! Example: `{"op": "send", "round": "Ask", ..}` may be answered by `{"messages": {"1": 7}}`.
 
-use crate::case::{Answer, Call, Op, Part, Script};
+use super::case::{Answer, Call, Op, Part, Script};
 use crate::repeated::repeated_key;
 use heardof_core::ir::Algorithm;
 use heardof_core::{Datum, MAX_PROCESSES, Sort};
@@ -34,14 +34,14 @@ pub enum Malformed {
     Omitted(String),
 }
 
-pub(crate) enum Reply {
+pub(super) enum Reply {
     Answer(Answer),
     /// The program does not implement this process.
     Skip,
 }
 
 /// The line that makes a call.
-pub(crate) fn line(algorithm: &Algorithm, script: &Script, call: Call) -> String {
+pub(super) fn line(algorithm: &Algorithm, script: &Script, call: Call) -> String {
     let setup = &script.setup;
     let step = &script.steps[call.step];
     if call.op == Op::Init {
@@ -77,7 +77,7 @@ pub(crate) fn line(algorithm: &Algorithm, script: &Script, call: Call) -> String
 }
 
 /// Reads the answer to a call. Nothing in it is ignored, because a misspelt key would pass.
-pub(crate) fn reply(
+pub(super) fn reply(
     algorithm: &Algorithm,
     script: &Script,
     call: Call,

@@ -3,8 +3,8 @@
 //! Example: a test kills the mutant without `p.epoch += 1` if it compares `epoch`, or a later
 //! message that contains it.
 
-use crate::case::{Answer, Call, Case, Part, Reaction};
-use crate::oracle::{Coins, Oracle, Rejection};
+use super::case::{Answer, Call, Case, Part, Reaction};
+use super::oracle::{Coins, Oracle, Rejection};
 use heardof_check::mutants::generate;
 use heardof_core::Program;
 use heardof_core::ir::Algorithm;
@@ -23,15 +23,15 @@ pub enum Survival {
     Alike,
 }
 
-pub(crate) struct Mutant {
-    pub(crate) name: String,
+pub(super) struct Mutant {
+    pub(super) name: String,
     program: Program,
     /// The index of the only round that differs, unless another function does.
     place: Option<usize>,
 }
 
 /// Whether a part is compared after a call.
-pub(crate) type View<'a> = &'a dyn Fn(Call, Part) -> bool;
+pub(super) type View<'a> = &'a dyn Fn(Call, Part) -> bool;
 
 impl Mutants {
     /// Leaves out those of `coordinator`, because a test names the coordinator.
@@ -57,20 +57,20 @@ impl Mutants {
         self.0.len()
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Mutant> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Mutant> {
         self.0.iter()
     }
 }
 
 impl Mutant {
     /// Whether `case` has a round that may execute the mistake.
-    pub(crate) fn is_called_in(&self, algorithm: &Algorithm, case: &Case) -> bool {
+    pub(super) fn is_called_in(&self, algorithm: &Algorithm, case: &Case) -> bool {
         let mut places = case.script.steps.iter().map(|step| step.round % algorithm.rounds.len());
         self.place.is_none_or(|own| places.any(|place| place == own))
     }
 
     /// Whether it panics in `case`, or reports something that the model does not allow.
-    pub(crate) fn fails(
+    pub(super) fn fails(
         &self,
         model: &Model<'_>,
         case: &Case,

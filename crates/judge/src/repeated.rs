@@ -10,7 +10,7 @@ use std::fmt;
 struct Repeated(Option<String>);
 
 /// The first key that an object in `text` has twice. `None` also if `text` is not JSON.
-pub fn repeated_key(text: &str) -> Option<String> {
+pub(crate) fn repeated_key(text: &str) -> Option<String> {
     serde_json::from_str::<Repeated>(text).ok()?.0
 }
 

@@ -47,27 +47,27 @@ pub enum Part {
 }
 
 /// The values that an implementation reports after a call.
-pub(crate) type Answer = Vec<(Part, Datum)>;
+pub(super) type Answer = Vec<(Part, Datum)>;
 
 /// What a process is given.
-pub(crate) struct Script {
-    pub(crate) setup: LocalSetup,
+pub(super) struct Script {
+    pub(super) setup: LocalSetup,
     /// The state before the first step. `None`: the result of `init`.
-    pub(crate) start: Option<Datum>,
+    pub(super) start: Option<Datum>,
     /// At least one.
-    pub(crate) steps: Vec<LocalStep>,
+    pub(super) steps: Vec<LocalStep>,
 }
 
 /// A script with the model's reaction to each call.
-pub(crate) struct Case {
-    pub(crate) script: Script,
-    pub(crate) expected: Vec<(Call, Reaction)>,
+pub(super) struct Case {
+    pub(super) script: Script,
+    pub(super) expected: Vec<(Call, Reaction)>,
 }
 
 /// The result of a call.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Reaction {
-    pub(crate) state: Datum,
+pub(super) struct Reaction {
+    pub(super) state: Datum,
     /// After `send` the messages, and otherwise whether the process has halted.
     result: Datum,
 }
@@ -115,14 +115,14 @@ impl Part {
 
 impl Reaction {
     /// The value of one of the [`Script::parts`] of its call.
-    pub(crate) fn value(&self, part: Part) -> &Datum {
+    pub(super) fn value(&self, part: Part) -> &Datum {
         match part {
             Part::Field(k) => &fields(&self.state)[k],
             Part::Halted | Part::Messages(_) => &self.result,
         }
     }
 
-    pub(crate) fn gives(&self, answer: &Answer) -> bool {
+    pub(super) fn gives(&self, answer: &Answer) -> bool {
         answer.iter().all(|(part, value)| self.value(*part) == value)
     }
 }
@@ -144,7 +144,7 @@ impl Script {
     }
 
     /// One step from a state of the checker.
-    pub(crate) fn single(setup: &LocalSetup, state: &Datum, step: LocalStep) -> Script {
+    pub(super) fn single(setup: &LocalSetup, state: &Datum, step: LocalStep) -> Script {
         let start = (step.round > 0).then(|| adversary::visible(state));
         Script { setup: setup.clone(), start, steps: vec![step] }
     }
@@ -159,12 +159,12 @@ impl Script {
     }
 
     /// The index of the round of `call` in its phase.
-    pub(crate) fn place(&self, algorithm: &Algorithm, call: Call) -> usize {
+    pub(super) fn place(&self, algorithm: &Algorithm, call: Call) -> usize {
         self.steps[call.step].round % algorithm.rounds.len()
     }
 
     /// What can be reported after `call`.
-    pub(crate) fn parts(&self, algorithm: &Algorithm, call: Call) -> impl Iterator<Item = Part> {
+    pub(super) fn parts(&self, algorithm: &Algorithm, call: Call) -> impl Iterator<Item = Part> {
         Part::all(algorithm).filter(move |part| match part {
             Part::Messages(k) => call.op == Op::Send && *k == self.place(algorithm, call),
             Part::Field(_) | Part::Halted => call.op != Op::Send,
@@ -172,13 +172,13 @@ impl Script {
     }
 
     /// The state before the first call, which `init` does not read.
-    pub(crate) fn first_state(&self) -> Datum {
+    pub(super) fn first_state(&self) -> Datum {
         self.start.clone().unwrap_or(Datum::Unit)
     }
 
     /// The reactions of `machine` with the coins and choices of the script. Those after an error
     /// mean nothing.
-    pub(crate) fn play(
+    pub(super) fn play(
         &self,
         machine: &dyn Machine,
     ) -> impl Iterator<Item = Result<(Call, Reaction), Stuck>> {
@@ -198,7 +198,7 @@ impl Script {
     }
 
     /// Makes one call in `state`.
-    pub(crate) fn react(
+    pub(super) fn react(
         &self,
         machine: &dyn Machine,
         call: Call,
@@ -239,14 +239,14 @@ impl Script {
 }
 
 impl Case {
-    pub(crate) fn new(machine: &dyn Machine, script: Script) -> Result<Case, Stuck> {
+    pub(super) fn new(machine: &dyn Machine, script: Script) -> Result<Case, Stuck> {
         let expected = script.play(machine).collect::<Result<_, _>>()?;
         Ok(Case { script, expected })
     }
 
     /// The test of `p` in `run`; `None` if it takes no step. It is an error if the process by itself
     /// does not reach the states that it has in the run.
-    pub(crate) fn of(model: &Model<'_>, run: &Run, p: Pid) -> Result<Option<Case>, Stuck> {
+    pub(super) fn of(model: &Model<'_>, run: &Run, p: Pid) -> Result<Option<Case>, Stuck> {
         let Some(script) = Script::of(model, run, p) else { return Ok(None) };
         let case = Case::new(model.plain(), script)?;
 
@@ -262,7 +262,7 @@ impl Case {
     }
 
     /// The tests of all processes of `run`.
-    pub(crate) fn all(model: &Model<'_>, run: &Run) -> Result<Vec<Case>, Stuck> {
+    pub(super) fn all(model: &Model<'_>, run: &Run) -> Result<Vec<Case>, Stuck> {
         let processes = Pid::all(run.scenario().setup.n);
         processes.filter_map(|p| Case::of(model, run, p).transpose()).collect()
     }

@@ -4,11 +4,12 @@
 //! Example: the program resolves a tie in another way than the run does. The run is then executed
 //! again with that choice, so the later mailboxes are still those of a run of the model.
 
-use crate::case::{Answer, Call, Case, Op, Part};
-use crate::mutants::Mutants;
-use crate::oracle::{Coins, Difference, Oracle, Rejection};
-use crate::protocol::{self, Malformed, Reply};
-use crate::suite::Error;
+use super::case::{Answer, Call, Case, Op, Part};
+use super::mutants::Mutants;
+use super::oracle::{Coins, Oracle, Rejection};
+use super::protocol::{self, Malformed, Reply};
+use super::suite::Error;
+use crate::outcomes::Difference;
 use heardof_core::{Datum, Pid};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::Run;

@@ -1,5 +1,4 @@
 //! Tests an implementation against an algorithm, without I/O.
-//! This crate is internal, and has no stable API.
 //!
 //! A test is what one process is given in one run. Example: a broker gets `Produce` and then `End`,
 //! and has to answer with the next epoch.
@@ -12,7 +11,6 @@
 //! | `goals` | what a suite has to cover |
 //! | `suite` | selects runs from the checker's search |
 //! | `protocol` | calls and answers as JSON lines |
-//! | `repeated` | keys that occur twice in a JSON object |
 //! | `tester` | runs the tests, and records what was compared |
 
 mod case;
@@ -20,14 +18,12 @@ mod goals;
 mod mutants;
 mod oracle;
 mod protocol;
-mod repeated;
 mod suite;
 mod tester;
 
 pub use case::{Call, Op, Part, fields, with_ghosts};
 pub use mutants::{Mutants, Survival};
-pub use oracle::{Coins, Difference};
+pub use oracle::Coins;
 pub use protocol::Malformed;
-pub use repeated::repeated_key;
 pub use suite::{Error, Observer, Suite, repeat_calls, sample_runs};
 pub use tester::{Cause, Failed, Implementation, NoAnswer, Tally, Tester};

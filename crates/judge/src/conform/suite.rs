@@ -3,10 +3,10 @@
 //!
 //! Example: the first step in which `>` and `>=` give different results becomes a run.
 
-use crate::case::{Case, Script};
-use crate::goals::{Goal, Goals};
-use crate::mutants::{Mutants, Survival};
-use crate::oracle::Coins;
+use super::case::{Case, Script};
+use super::goals::{Goal, Goals};
+use super::mutants::{Mutants, Survival};
+use super::oracle::Coins;
 use heardof_check::run::role_sizes;
 use heardof_check::run::search::survey::{
     Collector, Extent, Interest, LocalSetup, LocalStep, Plan, sample, survey,

@@ -4,9 +4,9 @@
 //! branch is also wanted in each kind of state. Example: "a stale request is ignored" is wanted at a
 //! follower, a candidate and a leader, and with and without a vote.
 
-use crate::case::{Case, Op, Part, fields};
-use crate::mutants::Mutants;
-use crate::oracle::Coins;
+use super::case::{Case, Op, Part, fields};
+use super::mutants::Mutants;
+use super::oracle::Coins;
 use heardof_check::run::search::survey::LocalSetup;
 use heardof_core::coverage::{Element, Sizes};
 use heardof_core::ir::adversary;
@@ -31,7 +31,7 @@ type RoleBranch = (Option<u32>, usize);
 
 /// Fields and mutants are indices.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Goal {
+pub(super) enum Goal {
     /// The branch is taken in a system of this size, and in a small one by this process.
     Branch { branch: RoleBranch, n: usize, id: Option<Pid> },
     /// It is taken while a field has a value of this [`kind`], which the call changes or keeps.
@@ -47,7 +47,7 @@ pub(crate) enum Goal {
     Messages(usize),
 }
 
-pub(crate) struct Goals<'a> {
+pub(super) struct Goals<'a> {
     model: &'a Model<'a>,
     mutants: &'a Mutants,
     sizes: &'a Sizes,
@@ -59,7 +59,7 @@ pub(crate) struct Goals<'a> {
 }
 
 impl<'a> Goals<'a> {
-    pub(crate) fn new(
+    pub(super) fn new(
         model: &'a Model<'a>,
         typed: &Arc<Typed>,
         mutants: &'a Mutants,
@@ -74,11 +74,11 @@ impl<'a> Goals<'a> {
         Goals { model, mutants, sizes, marked, marks, covered: BTreeSet::new() }
     }
 
-    pub(crate) fn has(&self, goal: &Goal) -> bool {
+    pub(super) fn has(&self, goal: &Goal) -> bool {
         self.covered.contains(goal)
     }
 
-    pub(crate) fn has_element(&self, wanted: &Element) -> bool {
+    pub(super) fn has_element(&self, wanted: &Element) -> bool {
         let is_wanted =
             |goal: &Goal| matches!(goal, Goal::Element { element, .. } if element == wanted);
         self.covered.iter().any(is_wanted)
@@ -86,7 +86,7 @@ impl<'a> Goals<'a> {
 
     /// Records what the tests of a run cover, and returns whether something is new. It runs only
     /// the mutants whose index `is_tried`.
-    pub(crate) fn cover(&mut self, cases: &[Case], is_tried: &dyn Fn(usize) -> bool) -> bool {
+    pub(super) fn cover(&mut self, cases: &[Case], is_tried: &dyn Fn(usize) -> bool) -> bool {
         let known = self.covered.len();
         let only_messages = |_, part| matches!(part, Part::Messages(_));
 
@@ -108,7 +108,7 @@ impl<'a> Goals<'a> {
     }
 
     /// The open goals that `case` covers, other than mutants.
-    pub(crate) fn open_in(&self, Case { script, .. }: &Case) -> Vec<Goal> {
+    pub(super) fn open_in(&self, Case { script, .. }: &Case) -> Vec<Goal> {
         let algorithm = self.model.algorithm();
         let LocalSetup { id, n, ref parameters, .. } = script.setup;
         let role = roles::assignment(parameters).and_then(|each| each.get(&Datum::Pid(id)));
