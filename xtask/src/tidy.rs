@@ -114,7 +114,7 @@ const PROPOSER: &[&str] = &[
 const NO_PACKAGES: [&str; 3] = ["testing/", "examples/", "xtask/"];
 
 /// The crates without I/O.
-const WITHOUT_IO: [&str; 7] = ["builtins", "conform", "core", "explorer", "ir", "judge", "model"];
+const WITHOUT_IO: [&str; 6] = ["builtins", "core", "explorer", "ir", "judge", "model"];
 
 /// What those crates must not name.
 const IO: [&str; 7] =

@@ -21,7 +21,8 @@ mod protocol;
 mod suite;
 mod tester;
 
-pub use case::{Call, Op, Part, fields, with_ghosts};
+pub use crate::outcomes::Part;
+pub use case::{Call, Op, fields, with_ghosts};
 pub use mutants::{Mutants, Survival};
 pub use oracle::Coins;
 pub use protocol::Malformed;

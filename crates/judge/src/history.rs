@@ -114,18 +114,19 @@ pub fn judge(
     progress: &dyn Fn(usize),
 ) -> Result<Report, Malformed> {
     let mut recorded = Recorded::read(files, keys, order)?;
-    if keys == Keys::Field {
-        refuse_pairs(&recorded)?;
-    }
+    let pairs = if keys == Keys::Field { refuse_pairs(&recorded) } else { Ok(()) };
 
     let judge = Judge { order, progress };
     let outcome = match semantics {
         Semantics::BuiltIn(object, initial) => {
+            pairs?;
             judge.built_in(*object, initial.as_ref(), &mut recorded)?
         }
         Semantics::Model(model) => {
             let mut executor = model::Executor::new(model)?;
-            let actions = executor.actions(&mut recorded)?;
+            // The types of a model show whether it has a use for pairs.
+            let actions =
+                executor.actions(&mut recorded).map_err(|it| pairs.err().unwrap_or(it))?;
             let outcome = judge.outcome(&Opaque(&executor), &recorded, &actions);
             executor.finish(&mut recorded)?;
             outcome?
@@ -154,13 +155,13 @@ fn refuse_pairs(recorded: &Recorded) -> Result<(), Malformed> {
         let [key, value] = &pair[..] else { return Ok(()) };
 
         let is_needless = match values.plain(call.f) {
-            "read" | "get" | "delete" | "poll" | "dequeue" => true,
+            "read" | "get" | "delete" | "poll" | "dequeue" | "acquire" | "release" => true,
             "cas" => {
                 value.as_array().is_some_and(|it| it.len() == 2)
                     && !key.is_array()
                     && !key.is_null()
             }
-            _ => value.is_null() && call.f != NULL && recorded.calls.len() > 1,
+            _ => false,
         };
         witness = witness.or(is_needless.then_some(call.line));
     }

@@ -2,9 +2,6 @@
 //!
 //! Example: `p0.log:17` is a line, and `calls.json:1:4096` is a record that is not the first of its line.
 
-pub(crate) mod edn;
-pub(crate) mod records;
-
 use heardof_drivers::json_values::Unfit;
 
 /// The bytes that are read at once, at least.

@@ -5,7 +5,7 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `input` | finds the records in a file |
+//! | `input`, `records`, `edn` | read a file, and find its records |
 //! | `gaps` | what a verdict does not cover |
 //! | `repeated` | keys that occur twice in a JSON object |
 //! | `outcomes` | the states that explain what a process has reported |
@@ -14,11 +14,13 @@
 //! | [`conform`] | whether a program answers the calls of a test as the model does |
 
 pub mod conform;
+mod edn;
 mod gaps;
 pub mod history;
 mod input;
 pub mod logs;
 mod outcomes;
+mod records;
 mod repeated;
 
 pub use gaps::{Gap, Gaps, Omission};

@@ -201,11 +201,10 @@ impl<'a> Tracking<'a> {
     ) -> Result<(), (Line, Rejection)> {
         let tracker = &mut self.trackers[p.index()];
         let before = tracker.possible();
-        let result = tracker.accept(event, &mut self.sent, gaps);
+        let result = tracker.accept(event, &event.state, &mut self.sent, gaps);
         if result.is_err() {
             // The scenario ends with what the model does instead. It is harmless if that fails too.
-            let unreported = Rc::new(Event { state: vec![], ..Event::clone(event) });
-            _ = tracker.accept(&unreported, &mut self.sent, &mut Gaps::default());
+            _ = tracker.accept(event, &[], &mut self.sent, &mut Gaps::default());
         }
 
         if self.execution.is_open(p) && !tracker.is_in_run() {

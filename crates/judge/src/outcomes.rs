@@ -4,12 +4,52 @@
 //! Example: `update` picks 1 or 2 into a field that the program does not report. Both states remain
 //! possible until a message shows the value, and from then on the other value is a difference.
 
-use crate::conform::Part;
-use heardof_core::Datum;
+use heardof_core::ir::Algorithm;
 use heardof_core::machine::Stuck;
 use heardof_core::mailbox::Tape;
+use heardof_core::{Datum, Sort};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+/// Something that an implementation can report.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Part {
+    /// The field of the state with this index. It is no ghost field.
+    Field(usize),
+    /// Whether the process has halted.
+    Halted,
+    /// The messages of the round with this index in the phase, by receiver.
+    Messages(usize),
+}
+
+impl Part {
+    /// All parts of an algorithm.
+    pub fn all(algorithm: &Algorithm) -> impl Iterator<Item = Part> {
+        let fields = (0..algorithm.fields.len()).filter(|k| !algorithm.fields[*k].ghost);
+        let halted = algorithm.halted.as_ref().map(|_| Part::Halted);
+        fields.map(Part::Field).chain(halted).chain((0..algorithm.rounds.len()).map(Part::Messages))
+    }
+
+    /// Its name in a report.
+    pub fn name(self, algorithm: &Algorithm) -> String {
+        match self {
+            Part::Field(k) => algorithm.fields[k].name.into(),
+            Part::Halted => "halted()".into(),
+            Part::Messages(k) => format!("messages of {}", algorithm.rounds[k].name),
+        }
+    }
+
+    /// The type of its values.
+    pub fn sort(self, algorithm: &Algorithm) -> Sort {
+        match self {
+            Part::Field(k) => algorithm.fields[k].sort.clone(),
+            Part::Halted => Sort::Bool,
+            Part::Messages(k) => {
+                Sort::Map(Box::new(Sort::Pid), Box::new(algorithm.rounds[k].message.clone()))
+            }
+        }
+    }
+}
 
 /// A reported value that the model does not allow.
 #[derive(Clone, Debug)]

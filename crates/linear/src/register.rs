@@ -124,12 +124,22 @@ impl Normal {
         let seen = |(call, it): (&Call<Action>, &Action)| (it.access().sees, call.end);
         let written = |(call, it): (&Call<Action>, &Action)| (it.access().writes, call.start);
         let each = || calls.iter().zip(&self.actions);
-        let mut machine = Machine {
+        let machine = |repeats| Machine {
             actions: &self.actions,
             seers: Queues::of(each().map(seen), self.unseen),
             writers: Queues::of(each().map(written), self.unseen),
+            repeats,
         };
-        search(calls, classes, &mut machine, budget)
+
+        // Most wrong histories stay wrong if unanswered calls can repeat, which is far quicker to show.
+        if calls.iter().zip(&classes).any(|(call, class)| !call.is_answered() && class.is_some()) {
+            let relaxed =
+                |budget: &mut Budget| search(calls, classes.clone(), &mut machine(true), budget);
+            if let refuted @ Decision::Refuted { .. } = budget.within(budget.steps / 4, relaxed) {
+                return refuted;
+            }
+        }
+        search(calls, classes, &mut machine(false), budget)
     }
 }
 
@@ -231,6 +241,7 @@ struct Machine<'a> {
     /// The ends of the calls that have to see a value, and the starts of those that may write it.
     seers: Queues,
     writers: Queues,
+    repeats: bool,
 }
 
 impl Steps for Machine<'_> {
@@ -252,6 +263,10 @@ impl Steps for Machine<'_> {
 
     fn is_safe(&mut self, state: State, call: usize) -> bool {
         self.actions[call].access().writes == NONE && self.next(state, call).is_some()
+    }
+
+    fn repeats_unanswered(&self) -> bool {
+        self.repeats
     }
 
     fn note(&mut self, call: usize, is_taken: bool) {

@@ -40,6 +40,12 @@ pub(crate) trait Steps {
         self.next(earlier, call) == Some(next)
     }
 
+    /// Whether an unanswered call may take effect any number of times. That allows more orders, and
+    /// spares the search all subsets of these calls.
+    fn repeats_unanswered(&self) -> bool {
+        false
+    }
+
     /// A call is taken, or the last one is given back.
     fn note(&mut self, _call: usize, _is_taken: bool) {}
 
@@ -379,7 +385,13 @@ impl<'a> Search<'a> {
         self.candidates.looks += LOOKS_PER_STEP;
         let failed = &self.failed[(self.open - usize::from(is_answered)) / OPEN_PER_SET];
         let taken = || self.taken.wrapping_add(weight(call as u64));
-        if !failed.is_empty() && failed.contains(&digest(taken(), next)) {
+        let is_new = if self.stays(call) {
+            // Such calls can lead in a circle, so their states count as failed from the start.
+            self.failed[self.open / OPEN_PER_SET].insert(digest(self.taken, next))
+        } else {
+            failed.is_empty() || !failed.contains(&digest(taken(), next))
+        };
+        if !is_new {
             return false;
         }
 
@@ -389,7 +401,16 @@ impl<'a> Search<'a> {
         true
     }
 
+    /// Whether a call can be taken again.
+    fn stays(&self, call: usize) -> bool {
+        self.spans[call].end == NEVER && self.steps.repeats_unanswered()
+    }
+
     fn mark(&mut self, call: usize, is_taken: bool) {
+        if self.stays(call) {
+            return;
+        }
+
         let group = self.group(call);
         // Its two neighbours are the same only if both are the head.
         let emptied = group.filter(|_| self.calls.next[call] == self.calls.previous[call]);

@@ -2,6 +2,7 @@
 //!
 //! Example: a run of one round with a restart has the calls `init`, `send`, `update` and `restart`.
 
+use crate::outcomes::Part;
 use heardof_check::run::search::survey::{LocalSetup, LocalStep};
 use heardof_core::ir::{Algorithm, adversary, schedule};
 use heardof_core::machine::{Machine, Moment, Stuck};
@@ -33,17 +34,6 @@ pub struct Call {
     pub step: usize,
     /// The function.
     pub op: Op,
-}
-
-/// Something that an implementation can report.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Part {
-    /// The field of the state with this index. It is no ghost field.
-    Field(usize),
-    /// Whether the process has halted.
-    Halted,
-    /// The messages of the round with this index in the phase, by receiver.
-    Messages(usize),
 }
 
 /// The values that an implementation reports after a call.
@@ -80,35 +70,6 @@ impl Op {
             Op::Send => "send",
             Op::Update => "update",
             Op::Restart => "restart",
-        }
-    }
-}
-
-impl Part {
-    /// All parts of an algorithm.
-    pub fn all(algorithm: &Algorithm) -> impl Iterator<Item = Part> {
-        let fields = (0..algorithm.fields.len()).filter(|k| !algorithm.fields[*k].ghost);
-        let halted = algorithm.halted.as_ref().map(|_| Part::Halted);
-        fields.map(Part::Field).chain(halted).chain((0..algorithm.rounds.len()).map(Part::Messages))
-    }
-
-    /// Its name in a report.
-    pub fn name(self, algorithm: &Algorithm) -> String {
-        match self {
-            Part::Field(k) => algorithm.fields[k].name.into(),
-            Part::Halted => "halted()".into(),
-            Part::Messages(k) => format!("messages of {}", algorithm.rounds[k].name),
-        }
-    }
-
-    /// The type of its values.
-    pub fn sort(self, algorithm: &Algorithm) -> Sort {
-        match self {
-            Part::Field(k) => algorithm.fields[k].sort.clone(),
-            Part::Halted => Sort::Bool,
-            Part::Messages(k) => {
-                Sort::Map(Box::new(Sort::Pid), Box::new(algorithm.rounds[k].message.clone()))
-            }
         }
     }
 }

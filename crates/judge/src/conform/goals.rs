@@ -4,9 +4,10 @@
 //! branch is also wanted in each kind of state. Example: "a stale request is ignored" is wanted at a
 //! follower, a candidate and a leader, and with and without a vote.
 
-use super::case::{Case, Op, Part, fields};
+use super::case::{Case, Op, fields};
 use super::mutants::Mutants;
 use super::oracle::Coins;
+use crate::outcomes::Part;
 use heardof_check::run::search::survey::LocalSetup;
 use heardof_core::coverage::{Element, Sizes};
 use heardof_core::ir::adversary;

@@ -3,8 +3,9 @@
 //! Example: a test kills the mutant without `p.epoch += 1` if it compares `epoch`, or a later
 //! message that contains it.
 
-use super::case::{Answer, Call, Case, Part, Reaction};
+use super::case::{Answer, Call, Case, Reaction};
 use super::oracle::{Coins, Oracle, Rejection};
+use crate::outcomes::Part;
 use heardof_check::mutants::generate;
 use heardof_core::Program;
 use heardof_core::ir::Algorithm;

@@ -2,7 +2,8 @@
 //!
 //! Example: `{"op": "send", "round": "Ask", ..}` may be answered by `{"messages": {"1": 7}}`.
 
-use super::case::{Answer, Call, Op, Part, Script};
+use super::case::{Answer, Call, Op, Script};
+use crate::outcomes::Part;
 use crate::repeated::repeated_key;
 use heardof_core::ir::Algorithm;
 use heardof_core::{Datum, MAX_PROCESSES, Sort};

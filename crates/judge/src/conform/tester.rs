@@ -4,12 +4,12 @@
 //! Example: the program resolves a tie in another way than the run does. The run is then executed
 //! again with that choice, so the later mailboxes are still those of a run of the model.
 
-use super::case::{Answer, Call, Case, Op, Part};
+use super::case::{Answer, Call, Case, Op};
 use super::mutants::Mutants;
 use super::oracle::{Coins, Oracle, Rejection};
 use super::protocol::{self, Malformed, Reply};
 use super::suite::Error;
-use crate::outcomes::Difference;
+use crate::outcomes::{Difference, Part};
 use heardof_core::{Datum, Pid};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::Run;

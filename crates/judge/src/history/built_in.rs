@@ -131,6 +131,7 @@ impl Reading<'_> {
             "release" => (TRUE, FALSE),
             _ => return Err(self.unknown()),
         };
+        self.expect_no_stray_false();
         if self.given() == Some(FALSE) {
             return Ok(register::Action::Miss(old, new));
         }
@@ -179,6 +180,7 @@ impl Reading<'_> {
         };
 
         let item = self.item()?;
+        self.expect_no_stray_false();
         let has_changed = self.given().filter(|it| matches!(*it, TRUE | FALSE) && *it != item);
         if has_changed.is_none() {
             self.expect_no_result();
@@ -203,7 +205,8 @@ impl Reading<'_> {
         }
     }
 
-    fn swap(&self, old: u32, new: u32) -> Result<register::Action, Malformed> {
+    fn swap(&mut self, old: u32, new: u32) -> Result<register::Action, Malformed> {
+        self.expect_no_stray_false();
         match self.given() {
             Some(FALSE) => Ok(register::Action::Miss(old, new)),
             _ if self.is_acknowledged() => Ok(register::Action::Swap(old, new)),
@@ -240,6 +243,13 @@ impl Reading<'_> {
                 || Some(result) == self.call.argument
                 || self.values.plain(result).eq_ignore_ascii_case("ok")
         })
+    }
+
+    /// An operation that may fail has succeeded if it has no result, unless that is under another key.
+    fn expect_no_stray_false(&mut self) {
+        if let Some(answer) = self.call.answer.filter(|answer| answer.has_stray_false) {
+            self.gaps.add(Gap::NoResult, answer.line);
+        }
     }
 
     fn expect_no_result(&mut self) {

@@ -54,6 +54,8 @@ pub(super) struct Answer {
     /// The index of its record.
     pub(super) end: u32,
     pub(super) result: Option<u32>,
+    /// Whether it has no result, and `false` under another key.
+    pub(super) has_stray_false: bool,
 }
 
 /// All that the files contain.
@@ -184,7 +186,9 @@ impl Reader {
             return Err(Problem::key("f", "that of the call of this process"));
         }
 
-        call.answer = (kind == "ok").then_some(Answer { line, end: index, result: value });
+        let answer =
+            Answer { line, end: index, result: value, has_stray_false: record.has_stray_false };
+        call.answer = (kind == "ok").then_some(answer);
         self.recorded.failed += usize::from(kind == "fail");
         self.recorded.calls.extend((kind != "fail").then_some(call));
         Ok(())

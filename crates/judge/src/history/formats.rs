@@ -8,9 +8,10 @@
 //!
 //! A file with columns is Jepsen's log. Its maps are the test and its results, and no records.
 
+use crate::edn;
 use crate::gaps::{Gap, Gaps};
-use crate::input::records::{Likeness, Object, Record, Records};
-use crate::input::{Cursor, File, Line, Malformed, Problem, edn};
+use crate::input::{Cursor, File, Line, Malformed, Problem};
+use crate::records::{Likeness, Object, Record, Records};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use std::borrow::Cow;
@@ -31,6 +32,9 @@ pub(super) struct Fields {
     #[serde(default, deserialize_with = "also_null")]
     pub(super) value: Option<Value>,
     pub(super) time: Option<Value>,
+    /// Whether it has no `value`, and `false` under another key.
+    #[serde(skip)]
+    pub(super) has_stray_false: bool,
 }
 
 fn also_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
@@ -67,11 +71,15 @@ impl Record for Fields {
     fn from_object(mut object: Object) -> Fields {
         let [process, kind, f, key, time] = ["process", "type", "f", "key", "time"]
             .map(|key| object.swap_remove(key).filter(|value| !value.is_null()));
-        Fields { process, kind, f, key, value: object.swap_remove("value"), time }
+        let value = object.swap_remove("value");
+        let has_stray_false =
+            value.is_none() && object.values().any(|it| it.as_bool() == Some(false));
+        Fields { process, kind, f, key, value, time, has_stray_false }
     }
 
     fn from_flat_json(text: &str) -> Option<Fields> {
         let fields = serde_json::from_str::<Fields>(text).ok();
+        let fields = fields.filter(|fields| fields.value.is_some() || !text.contains("false"));
         fields.filter(|fields| fields.process.is_some() && fields.kind.is_some())
     }
 }

@@ -7,7 +7,6 @@ use crate::input::Line;
 use heardof_core::{Datum, Pid};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-#[derive(Clone)]
 pub(super) struct Event {
     pub(super) line: Line,
     pub(super) action: Action,
@@ -15,7 +14,6 @@ pub(super) struct Event {
     pub(super) state: Vec<(usize, Datum)>,
 }
 
-#[derive(Clone)]
 pub(super) enum Action {
     Init,
     Update(Update),
@@ -24,7 +22,6 @@ pub(super) enum Action {
     Restart,
 }
 
-#[derive(Clone)]
 pub(super) struct Update {
     /// The rounds of the phase that it may be.
     pub(super) places: Vec<usize>,

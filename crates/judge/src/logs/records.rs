@@ -5,8 +5,8 @@
 
 use super::events::{Action, Event, Message, MessageId, Reading, Update};
 use crate::conform::Part;
-use crate::input::records::{Likeness, Object, Record};
 use crate::input::{Line, Problem};
+use crate::records::{Likeness, Object, Record};
 use crate::repeated::repeated_key;
 use heardof_core::{Datum, Pid, Sort};
 use heardof_drivers::json_values::Reader;
@@ -37,7 +37,7 @@ impl Record for Entry {
             Some(op) if is_op(op) || !is_nested => Likeness::Record,
             _ if has("mailbox") => Likeness::Suspect,
             _ if !has("op") && !object.values().any(is_op) => Likeness::Other,
-            _ if object.len() == 1 && !has("op") => Likeness::Suspect,
+            _ if object.len() == 1 && !has("op") && !has("message") => Likeness::Suspect,
             _ if ["id", "state", "messages", "request", "round"].into_iter().any(has) => {
                 Likeness::Suspect
             }

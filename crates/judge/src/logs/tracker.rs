@@ -141,10 +141,11 @@ impl<'a> Tracker<'a> {
         waiting.unwrap_or_else(|| self.possible[0].path.clone()).moves(self.cut)
     }
 
-    /// Takes the next event. After a rejection, nothing has changed.
+    /// Takes the next event, and compares these fields. After a rejection, nothing has changed.
     pub(super) fn accept(
         &mut self,
         event: &Rc<Event>,
+        reported: &[(usize, Datum)],
         sent: &mut Sent,
         gaps: &mut Gaps,
     ) -> Result<(), (Line, Rejection)> {
@@ -162,7 +163,7 @@ impl<'a> Tracker<'a> {
             return Err((event.line, Rejection::NoStep(outcomes.panic)));
         }
 
-        for (field, actual) in &event.state {
+        for (field, actual) in reported {
             let compared = outcomes
                 .compare(Part::Field(*field), actual, |it| &fields(&it.point.state)[*field]);
             compared.map_err(|difference| (event.line, Rejection::State(difference)))?;

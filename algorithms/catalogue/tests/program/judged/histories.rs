@@ -78,6 +78,9 @@ fn each_kind_of_end_has_its_meaning() {
     ] {
         files.with("h", history(records)).expect("judge register h", code, &[]);
     }
+
+    let elsewhere = history("0 invoke cas [null,1]; 0 ok false").replace("value\":f", "result\":f");
+    files.with("h", elsewhere).expect("judge register h", 3, &["--allow uncompared"]);
 }
 
 #[test]

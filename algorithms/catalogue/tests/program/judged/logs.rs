@@ -179,7 +179,8 @@ fn a_restart_keeps_what_the_model_keeps() {
 #[test]
 #[ignore = "slow"]
 fn an_equal_value_in_another_round_is_another_message() {
-    let request = json!({ "1": { "term": 1, "body": { "Vote": { "last": [0, 0] } } } });
+    let body = json!({ "RequestVote": { "last_term": 0, "last_index": 0 } });
+    let request = json!({ "1": { "term": 1, "body": body } });
     let log = |rounds: [&str; 2]| {
         let sends =
             rounds.map(|round| json!({ "op": "send", "round": round, "messages": request }));

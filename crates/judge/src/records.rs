@@ -5,8 +5,9 @@
 //! Example: `12:00:01 INFO {"op":"restart"}` and `{"message":"{\"op\":\"restart\"}"}` have a record, and
 //! `12:00:02 INFO connected` is skipped.
 
-use super::{Cursor, File, Line, Malformed, Problem, edn};
+use crate::edn;
 use crate::gaps::{Gap, Gaps};
+use crate::input::{Cursor, File, Line, Malformed, Problem};
 use crate::repeated::repeated_key;
 use serde_json::{Map, Value};
 use std::collections::VecDeque;
@@ -143,7 +144,7 @@ impl<'a, R: Record> Records<'a, R> {
                 self.cursor.advance(1);
             }
             [b']' | b')', ..] if self.arrays.pop().is_some() => self.cursor.advance(1),
-            [b';', ..] if R::HAS_EDN && !String::from_utf8_lossy(start).contains("\"type\"") => {
+            [b';', ..] if R::HAS_EDN && !has_json_record(start) => {
                 let length = self.cursor.line_length(usize::MAX)?;
                 self.cursor.advance(length);
             }
@@ -376,6 +377,12 @@ fn remains<R: Record>(text: &[u8], failure: Option<Problem>) -> Option<Item<R>> 
 
 fn likeness<R: Record>(text: &[u8]) -> Likeness {
     R::likeness_of_text(&String::from_utf8_lossy(text).replace('\\', ""))
+}
+
+/// Whether the first line has one, so that a semicolon before it begins no comment.
+fn has_json_record(text: &[u8]) -> bool {
+    let line = text.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    String::from_utf8_lossy(line).contains("\"type\":")
 }
 
 fn is_json(object: &[u8]) -> bool {

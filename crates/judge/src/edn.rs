@@ -2,7 +2,7 @@
 //!
 //! Example: `{:f :cas, :value [1N nil]}` is `{"f":"cas","value":[1,null]}`.
 
-use super::Problem;
+use crate::input::Problem;
 use clojure_reader::edn::{self, Edn};
 use clojure_reader::error::Code;
 use serde_json::{Map, Value, json};
@@ -103,7 +103,7 @@ fn respelled(mut text: &str) -> String {
 }
 
 /// The length of the string literal with which a text begins.
-pub(super) fn string_length(text: &[u8]) -> Option<usize> {
+pub(crate) fn string_length(text: &[u8]) -> Option<usize> {
     let mut at = 1;
     loop {
         match text.get(at)? {
