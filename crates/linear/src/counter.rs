@@ -74,17 +74,32 @@ impl Counter {
     }
 }
 
+/// The end of the first read of a lower value than an earlier read has returned.
+fn first_fall(calls: &[Call<Action>]) -> Option<u64> {
+    let reads = || calls.iter().filter_map(|call| Some((call, result(call)?)));
+    let mut highest = Vec::from_iter(reads().map(|(call, value)| (call.end, value)));
+    highest.sort_unstable();
+    (1..highest.len()).for_each(|k| highest[k].1 = highest[k].1.max(highest[k - 1].1));
+
+    let falls = reads().filter(|(call, value)| {
+        let earlier = &highest[..highest.partition_point(|(end, _)| *end < call.start)];
+        earlier.last().is_some_and(|(_, high)| value < high)
+    });
+    falls.map(|(call, _)| call.end).min()
+}
+
 impl Sequential for Counter {
     type Action = Action;
 
     fn decide(&self, calls: &[Call<Action>], budget: &mut Budget) -> Decision {
-        if let Some(near) = self.out_of_bounds(calls) {
+        let only_rises = calls.iter().all(|call| amount(call) >= 0);
+        let fall = || only_rises.then(|| first_fall(calls)).flatten();
+        if let Some(near) = self.out_of_bounds(calls).or_else(fall) {
             return Decision::Refuted { near };
         }
 
         let class = |it: &Call<Action>| (it.is_answered() || amount(it) != 0).then_some(it.action);
         let classes = numbered(&Vec::from_iter(calls.iter().map(class)));
-        let only_rises = calls.iter().all(|call| amount(call) >= 0);
         let reads = calls.iter().enumerate().filter_map(|(k, call)| Some((result(call)?, k)));
         let ceilings = only_rises.then(|| reads.collect());
         search(

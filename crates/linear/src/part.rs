@@ -10,6 +10,8 @@ use crate::call::{Budget, Call, Decision, NEVER};
 /// The steps of one trial: this many, and [`STEPS_PER_CALL`] for each call.
 const MIN_STEPS: u64 = 200_000;
 const STEPS_PER_CALL: u64 = 200;
+/// How many budgets the search for the first wrong answer may use.
+const BUDGETS_OF_PROBES: u64 = 3;
 /// What a trial costs before its first step.
 const STEPS_PER_TRIAL: usize = 16;
 /// The last calls that are tried as the only one between a source and the wrong answer.
@@ -67,13 +69,15 @@ pub fn explain<S: Sequential>(
     let mut range = 0..answers.len().checked_sub(1).expect("a refuted history has an answer");
     let mut probe = place(near).min(range.end.saturating_sub(1));
     let mut stride = 1;
-    while !range.is_empty() {
+    // Each probe gets the whole budget, which has sufficed to refute all calls.
+    let mut probes = Budget { steps: budget.steps.saturating_mul(BUDGETS_OF_PROBES), ..*budget };
+    while !range.is_empty() && probes.steps > 0 {
         if !range.contains(&probe) {
             probe = range.start.midpoint(range.end);
         }
 
         let earlier = until(calls, answers[probe]);
-        match budget.within(budget.steps / 4, |budget| object.decide(&earlier, budget)) {
+        match probes.within(budget.steps, |budget| object.decide(&earlier, budget)) {
             Decision::Refuted { near } => {
                 range.end = probe;
                 probe = probe.saturating_sub(stride).min(place(near));

@@ -7,7 +7,7 @@ use heardof_check::run::search::survey::{LocalSetup, LocalStep};
 use heardof_core::ir::{Algorithm, adversary, schedule};
 use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::Tape;
-use heardof_core::{Datum, Phase, Pid, Sort};
+use heardof_core::{Datum, Phase, Pid};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::Run;
 use heardof_explorer::scenario::step::Round;
