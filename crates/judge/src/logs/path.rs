@@ -4,6 +4,7 @@
 //! Example: a wait, a round that receives a request, and a round that sends the reply.
 
 use super::events::Event;
+use crate::input::Line;
 use crate::outcomes::Decision;
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -17,8 +18,8 @@ pub(super) enum Move {
     /// The process repeats these rounds, which are a phase that leads back to its state, until the
     /// messages of its next move are sent.
     Wait(Rc<[Decision]>),
-    /// This event needs no step of its own.
-    Passed(Rc<Event>),
+    /// The event at this line needs no step of its own.
+    Passed(Line),
 }
 
 #[derive(Clone, Default)]

@@ -193,9 +193,9 @@ fn violated(handlers: &Handlers<'_>, speaks: Speaks, subject: Subject<'_>) -> Op
 }
 
 impl Run {
-    fn pass(&mut self, event: &Event) {
+    fn pass(&mut self, line: Line) {
         self.events += 1;
-        self.last_line = Some(event.line);
+        self.last_line = Some(line);
     }
 
     /// Executes a round, and returns the system after it.
@@ -265,10 +265,10 @@ impl Cursor {
 
             match self.moves.pop_front()? {
                 Move::Wait(_) => {}
-                Move::Passed(event) => run.pass(&event),
+                Move::Passed(line) => run.pass(line),
                 Move::Restart(..) => unreachable!("it is a part of the round before it"),
                 Move::Round(event, decision) => {
-                    event.iter().for_each(|event| run.pass(event));
+                    event.iter().for_each(|event| run.pass(event.line));
                     return Some(Step { event, decision, restart: self.restart(run) });
                 }
             }
@@ -284,14 +284,14 @@ impl Cursor {
 
     /// Takes the restart that follows the round, if there is one.
     fn restart(&mut self, run: &mut Run) -> Option<(Rc<Event>, Decision)> {
-        while let Some(Move::Passed(event)) = self.moves.front() {
-            run.pass(event);
+        while let Some(Move::Passed(line)) = self.moves.front() {
+            run.pass(*line);
             self.moves.pop_front();
         }
 
         let Move::Restart(event, decision) = self.moves.front()? else { return None };
         let restart = (event.clone(), decision.clone());
-        run.pass(event);
+        run.pass(event.line);
         self.moves.pop_front();
         Some(restart)
     }
@@ -299,7 +299,8 @@ impl Cursor {
     fn next_event(&self) -> Option<Line> {
         self.moves.iter().find_map(|next| match next {
             Move::Round(event, _) => event.as_ref().map(|event| event.line),
-            Move::Restart(event, _) | Move::Passed(event) => Some(event.line),
+            Move::Restart(event, _) => Some(event.line),
+            Move::Passed(line) => Some(*line),
             Move::Wait(_) => None,
         })
     }

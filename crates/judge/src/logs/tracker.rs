@@ -24,8 +24,9 @@ pub const MAX_STATES: usize = 1 << 12;
 
 /// The most outcomes of one event. Many of them may be equal, or differ from what is reported.
 const MAX_OUTCOMES: usize = 16 * MAX_STATES;
-/// The moves after which the paths are cut, at least.
-const MIN_UNCUT: usize = 256;
+/// The moves after which the paths are cut, at least. The run waits for the quietest process, and the
+/// moves of the others stay in memory until then.
+const MIN_UNCUT: usize = 2;
 
 /// The messages that the possibilities in the run have sent.
 pub(super) type Sent = FxHashSet<MessageId>;
@@ -391,7 +392,7 @@ impl Closure {
     }
 }
 
-fn passed(mut possible: Vec<Possibility>, event: &Rc<Event>) -> Outcomes<Possibility> {
-    possible.iter_mut().for_each(|it| it.path = it.path.then(Move::Passed(event.clone())));
+fn passed(mut possible: Vec<Possibility>, event: &Event) -> Outcomes<Possibility> {
+    possible.iter_mut().for_each(|it| it.path = it.path.then(Move::Passed(event.line)));
     Outcomes::of(possible)
 }

@@ -80,7 +80,7 @@ fn each_kind_of_end_has_its_meaning() {
     }
 
     let elsewhere = history("0 invoke cas [null,1]; 0 ok false").replace("value\":f", "result\":f");
-    files.with("h", elsewhere).expect("judge register h", 3, &["--allow uncompared"]);
+    files.with("h", elsewhere).expect("judge register h", 3, &["never compared: 1 answer"]);
 }
 
 #[test]
