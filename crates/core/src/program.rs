@@ -34,6 +34,7 @@ mod subject;
 mod tests;
 mod value;
 
+pub use converted::keep_few_conversions;
 pub use fragment::Fragment;
 pub use process::{InForce, TextRound, TextRounds};
 pub use step::{Given, TextInput, TextParameters, TextProcess, TextRequest};

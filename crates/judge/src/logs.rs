@@ -93,6 +93,7 @@ impl<'a> Judge<'a> {
     /// If a record is malformed, or the model does not consist of handlers.
     pub fn judge(self, files: &[File], progress: &dyn Fn(usize)) -> Result<Report, Malformed> {
         handlers::check(self.model)?;
+        heardof_core::program::keep_few_conversions();
         let survey = Survey::of(self.model, files)?;
         let inputs = &survey.system.inputs;
         let handlers = Handlers::new(self.model, &survey.system)?;

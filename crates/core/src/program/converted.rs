@@ -27,14 +27,26 @@ struct Entry {
 struct Cache {
     entries: Vec<Option<Entry>>,
     misses: usize,
+    max_entries: usize,
 }
 
 thread_local! {
-    static BY_DATUM: RefCell<Cache> = const { RefCell::new(Cache { entries: vec![], misses: 0 }) };
-    static BY_VALUE: RefCell<Cache> = const { RefCell::new(Cache { entries: vec![], misses: 0 }) };
+    static BY_DATUM: RefCell<Cache> = const { RefCell::new(Cache::new(MAX_ENTRIES)) };
+    static BY_VALUE: RefCell<Cache> = const { RefCell::new(Cache::new(MAX_ENTRIES)) };
+}
+
+/// Keeps the caches of this thread small from now on. A tool that follows one long run never returns
+/// to a state, and large caches would keep thousands of old ones alive.
+pub fn keep_few_conversions() {
+    BY_DATUM.set(Cache::new(MIN_ENTRIES));
+    BY_VALUE.set(Cache::new(MIN_ENTRIES));
 }
 
 impl Cache {
+    const fn new(max_entries: usize) -> Cache {
+        Cache { entries: vec![], misses: 0, max_entries }
+    }
+
     fn place(&self, (_, format, parts): (u64, usize, usize)) -> usize {
         (((parts ^ format << 3) as u64).wrapping_mul(MIX) >> 40) as usize
             & self.entries.len().saturating_sub(1)
@@ -46,7 +58,7 @@ impl Cache {
 
     fn insert(&mut self, entry: Entry) {
         self.misses += 1;
-        if self.misses > 4 * self.entries.len() && self.entries.len() < MAX_ENTRIES {
+        if self.misses > 4 * self.entries.len() && self.entries.len() < self.max_entries {
             self.entries = std::iter::repeat_with(|| None)
                 .take((4 * self.entries.len()).clamp(MIN_ENTRIES, MAX_ENTRIES))
                 .collect();
