@@ -2,11 +2,12 @@
 //!
 //! Example: a run of one round with a restart has the calls `init`, `send`, `update` and `restart`.
 
+use crate::outcomes::Part;
 use heardof_check::run::search::survey::{LocalSetup, LocalStep};
 use heardof_core::ir::{Algorithm, adversary, schedule};
 use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::Tape;
-use heardof_core::{Datum, Phase, Pid, Sort};
+use heardof_core::{Datum, Phase, Pid};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::Run;
 use heardof_explorer::scenario::step::Round;
@@ -35,39 +36,28 @@ pub struct Call {
     pub op: Op,
 }
 
-/// Something that an implementation can report.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Part {
-    /// The field of the state with this index. It is no ghost field.
-    Field(usize),
-    /// Whether the process has halted.
-    Halted,
-    /// The messages of the round with this index in the phase, by receiver.
-    Messages(usize),
-}
-
 /// The values that an implementation reports after a call.
-pub(crate) type Answer = Vec<(Part, Datum)>;
+pub(super) type Answer = Vec<(Part, Datum)>;
 
 /// What a process is given.
-pub(crate) struct Script {
-    pub(crate) setup: LocalSetup,
+pub(super) struct Script {
+    pub(super) setup: LocalSetup,
     /// The state before the first step. `None`: the result of `init`.
-    pub(crate) start: Option<Datum>,
+    pub(super) start: Option<Datum>,
     /// At least one.
-    pub(crate) steps: Vec<LocalStep>,
+    pub(super) steps: Vec<LocalStep>,
 }
 
 /// A script with the model's reaction to each call.
-pub(crate) struct Case {
-    pub(crate) script: Script,
-    pub(crate) expected: Vec<(Call, Reaction)>,
+pub(super) struct Case {
+    pub(super) script: Script,
+    pub(super) expected: Vec<(Call, Reaction)>,
 }
 
 /// The result of a call.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Reaction {
-    pub(crate) state: Datum,
+pub(super) struct Reaction {
+    pub(super) state: Datum,
     /// After `send` the messages, and otherwise whether the process has halted.
     result: Datum,
 }
@@ -84,45 +74,16 @@ impl Op {
     }
 }
 
-impl Part {
-    /// All parts of an algorithm.
-    pub fn all(algorithm: &Algorithm) -> impl Iterator<Item = Part> {
-        let fields = (0..algorithm.fields.len()).filter(|k| !algorithm.fields[*k].ghost);
-        let halted = algorithm.halted.as_ref().map(|_| Part::Halted);
-        fields.map(Part::Field).chain(halted).chain((0..algorithm.rounds.len()).map(Part::Messages))
-    }
-
-    /// Its name in a report.
-    pub fn name(self, algorithm: &Algorithm) -> String {
-        match self {
-            Part::Field(k) => algorithm.fields[k].name.into(),
-            Part::Halted => "halted()".into(),
-            Part::Messages(k) => format!("messages of {}", algorithm.rounds[k].name),
-        }
-    }
-
-    /// The type of its values.
-    pub fn sort(self, algorithm: &Algorithm) -> Sort {
-        match self {
-            Part::Field(k) => algorithm.fields[k].sort.clone(),
-            Part::Halted => Sort::Bool,
-            Part::Messages(k) => {
-                Sort::Map(Box::new(Sort::Pid), Box::new(algorithm.rounds[k].message.clone()))
-            }
-        }
-    }
-}
-
 impl Reaction {
     /// The value of one of the [`Script::parts`] of its call.
-    pub(crate) fn value(&self, part: Part) -> &Datum {
+    pub(super) fn value(&self, part: Part) -> &Datum {
         match part {
             Part::Field(k) => &fields(&self.state)[k],
             Part::Halted | Part::Messages(_) => &self.result,
         }
     }
 
-    pub(crate) fn gives(&self, answer: &Answer) -> bool {
+    pub(super) fn gives(&self, answer: &Answer) -> bool {
         answer.iter().all(|(part, value)| self.value(*part) == value)
     }
 }
@@ -144,7 +105,7 @@ impl Script {
     }
 
     /// One step from a state of the checker.
-    pub(crate) fn single(setup: &LocalSetup, state: &Datum, step: LocalStep) -> Script {
+    pub(super) fn single(setup: &LocalSetup, state: &Datum, step: LocalStep) -> Script {
         let start = (step.round > 0).then(|| adversary::visible(state));
         Script { setup: setup.clone(), start, steps: vec![step] }
     }
@@ -159,12 +120,12 @@ impl Script {
     }
 
     /// The index of the round of `call` in its phase.
-    pub(crate) fn place(&self, algorithm: &Algorithm, call: Call) -> usize {
+    pub(super) fn place(&self, algorithm: &Algorithm, call: Call) -> usize {
         self.steps[call.step].round % algorithm.rounds.len()
     }
 
     /// What can be reported after `call`.
-    pub(crate) fn parts(&self, algorithm: &Algorithm, call: Call) -> impl Iterator<Item = Part> {
+    pub(super) fn parts(&self, algorithm: &Algorithm, call: Call) -> impl Iterator<Item = Part> {
         Part::all(algorithm).filter(move |part| match part {
             Part::Messages(k) => call.op == Op::Send && *k == self.place(algorithm, call),
             Part::Field(_) | Part::Halted => call.op != Op::Send,
@@ -172,13 +133,13 @@ impl Script {
     }
 
     /// The state before the first call, which `init` does not read.
-    pub(crate) fn first_state(&self) -> Datum {
+    pub(super) fn first_state(&self) -> Datum {
         self.start.clone().unwrap_or(Datum::Unit)
     }
 
     /// The reactions of `machine` with the coins and choices of the script. Those after an error
     /// mean nothing.
-    pub(crate) fn play(
+    pub(super) fn play(
         &self,
         machine: &dyn Machine,
     ) -> impl Iterator<Item = Result<(Call, Reaction), Stuck>> {
@@ -198,7 +159,7 @@ impl Script {
     }
 
     /// Makes one call in `state`.
-    pub(crate) fn react(
+    pub(super) fn react(
         &self,
         machine: &dyn Machine,
         call: Call,
@@ -239,14 +200,14 @@ impl Script {
 }
 
 impl Case {
-    pub(crate) fn new(machine: &dyn Machine, script: Script) -> Result<Case, Stuck> {
+    pub(super) fn new(machine: &dyn Machine, script: Script) -> Result<Case, Stuck> {
         let expected = script.play(machine).collect::<Result<_, _>>()?;
         Ok(Case { script, expected })
     }
 
     /// The test of `p` in `run`; `None` if it takes no step. It is an error if the process by itself
     /// does not reach the states that it has in the run.
-    pub(crate) fn of(model: &Model<'_>, run: &Run, p: Pid) -> Result<Option<Case>, Stuck> {
+    pub(super) fn of(model: &Model<'_>, run: &Run, p: Pid) -> Result<Option<Case>, Stuck> {
         let Some(script) = Script::of(model, run, p) else { return Ok(None) };
         let case = Case::new(model.plain(), script)?;
 
@@ -262,7 +223,7 @@ impl Case {
     }
 
     /// The tests of all processes of `run`.
-    pub(crate) fn all(model: &Model<'_>, run: &Run) -> Result<Vec<Case>, Stuck> {
+    pub(super) fn all(model: &Model<'_>, run: &Run) -> Result<Vec<Case>, Stuck> {
         let processes = Pid::all(run.scenario().setup.n);
         processes.filter_map(|p| Case::of(model, run, p).transpose()).collect()
     }
