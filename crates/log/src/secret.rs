@@ -50,7 +50,7 @@ pub(crate) fn confirm(secret: &str, challenge: Nonce, answer: &Message<'_>) -> O
 /// Those of the callee and of the caller. They differ, so neither can be sent back as the other.
 fn tags(secret: &str, challenge: Nonce, nonce: Nonce) -> [Tag; 2] {
     let nonces = Vec::from_iter(challenge.into_iter().chain(nonce).flat_map(u64::to_le_bytes));
-    [b"heardof proof 1 callee", b"heardof proof 1 caller"]
+    [b"heardof secret 1 callee", b"heardof secret 1 caller"]
         .map(|side| hmac_sha256(secret.as_bytes(), &[&side[..], &nonces].concat()))
 }
 

@@ -98,7 +98,7 @@ pub struct Unproved {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum Cause {
-    /// The program passes no record. That is only a warning.
+    /// The program passes no record.
     NoRecord,
     /// The record cannot be parsed.
     Unreadable(FormatError),
@@ -210,8 +210,8 @@ pub fn check(
 }
 
 impl Unproved {
-    /// Why a service does not start, unless it allows experiments. `None` without a record, so that
-    /// programs from before the records keep working.
+    /// Why a service does not start, unless it allows experiments. `None` without a record: a runtime
+    /// then warns, and a log decides by the orderings that it has already run.
     pub fn refusal(&self) -> Option<String> {
         (self.cause != Cause::NoRecord)
             .then(|| format!("{self}; for an experiment, set `Builder::allow_unproved`"))

@@ -185,7 +185,7 @@ fn the_order_of_a_stored_list_counts_in_a_state() {
         differs(|list| (0, Some(Box::new(list)))),
         differs(|list| vec![vec![list]]),
         differs(|list| Hashed::from([list])),
-        differs(|list| BTreeMap::from([("key", Flat { inner: Listed { list } })])),
+        differs(|list| BTreeMap::from([("key", Listed { list })])),
     ];
     assert_eq!(all, [true; 7]);
 }
@@ -220,6 +220,11 @@ fn the_order_of_a_hash_set_never_counts_in_a_state() {
                 6 => Box::new(Shadow { items: list }).serialize(out),
                 7 => BTreeMap::from([(0, list)]).serialize(out),
                 8 => out.serialize_some(&list[..]),
+                9 => {
+                    let (lists, mut map) = (Box::new([list]), out.serialize_map(None)?);
+                    serde::ser::SerializeMap::serialize_entry(&mut map, &0, &lists[0])?;
+                    serde::ser::SerializeMap::end(map)
+                }
                 _ => out.collect_seq([list]),
             }
         }
@@ -232,7 +237,7 @@ fn the_order_of_a_hash_set_never_counts_in_a_state() {
         written: Vec<Written>,
     }
 
-    for way in 0..10 {
+    for way in 0..11 {
         // Each set has its own hasher.
         let set = || Set::from_iter(0..50);
         let state = || Members { converted: set(), written: vec![Written(set().into(), way)] };

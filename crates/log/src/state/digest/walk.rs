@@ -364,7 +364,8 @@ impl<'w, 'a> Serializer for Place<'w, 'a> {
     methods! { self -> Parts<'w, 'a>:
         serialize_seq(_: Option<usize>) =
             Place { origin: Origin::Temporary, ..self }.parts(Kind::Sequence);
-        serialize_map(_: Option<usize>) = self.parts(Kind::Map);
+        serialize_map(_: Option<usize>) =
+            Place { origin: Origin::Temporary, ..self }.parts(Kind::Map);
         serialize_tuple(_: usize) = self.parts(Kind::Tuple);
         serialize_tuple_struct(_: &str, _: usize) = self.parts(Kind::Tuple);
         serialize_tuple_variant(_: &str, index: u32, name: &str, _: usize) =
