@@ -131,6 +131,14 @@ impl Protocol for BoxedProtocol {
         self.0.wake(connection, why, replica);
     }
 
+    fn authenticates_clients(&self) -> bool {
+        self.0.authenticates_clients()
+    }
+
+    fn refusal(&self, why: &str) -> Vec<u8> {
+        self.0.refusal(why)
+    }
+
     #[inline]
     fn is_health_check(&self, bytes: &[u8]) -> bool {
         self.0.is_health_check(bytes)
