@@ -1,7 +1,6 @@
 //! What the declaration of a struct or an enum says beyond its sort.
 
 use crate::Sort;
-use crate::ir::Adversary;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Facts about the user's types, by the name of the type.
@@ -21,8 +20,10 @@ pub struct Declarations {
 
 /// The mark of a field that the tools fill.
 #[derive(Clone, Debug)]
-enum Filling {
+pub enum Filling {
+    /// `#[sent(..)]`, with the name of the round.
     Sent(String),
+    /// `#[restarts]`
     Restarts,
 }
 
@@ -56,16 +57,10 @@ impl Declarations {
         self.filled_fields.insert((of.into(), field.into()), Filling::Restarts);
     }
 
-    /// An adversary that has nothing but these fields of a state.
-    pub fn filled_fields(&self, of: &str) -> Adversary {
-        let mut adversary = Adversary::default();
-        for ((_, field), filling) in self.filled_fields.iter().filter(|((it, _), _)| it == of) {
-            match filling {
-                Filling::Sent(round) => adversary.histories.push((round.clone(), field.clone())),
-                Filling::Restarts => adversary.counters.push(field.clone()),
-            }
-        }
-        adversary
+    /// These fields of a state, each with its mark.
+    pub fn filled_fields(&self, of: &str) -> impl Iterator<Item = (&str, &Filling)> {
+        let own = self.filled_fields.iter().filter(move |((state, _), _)| state == of);
+        own.map(|((_, field), mark)| (field.as_str(), mark))
     }
 
     /// Records that a type has an inherent method of this name, or for `*` that it implements

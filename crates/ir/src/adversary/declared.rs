@@ -6,7 +6,7 @@
 use crate::components::import::state_parameter;
 use crate::components::substitution::template;
 use crate::sorts::{Ty, written};
-use heardof_model::declarations::Declarations;
+use heardof_model::declarations::{Declarations, Filling};
 use heardof_model::ir::reserved::RESTART;
 use heardof_model::ir::{Adversary, Algorithm, Expr, Function};
 
@@ -18,8 +18,15 @@ pub(crate) fn declare(
     restart: Option<Function>,
     declarations: &Declarations,
 ) -> Option<Function> {
-    let fields = declarations.filled_fields(&algorithm.type_name);
-    let adversary = Adversary { is_late, may_restart: restart.is_some(), ..fields };
+    let mut adversary =
+        Adversary { is_late, may_restart: restart.is_some(), ..Adversary::default() };
+    for (field, filling) in declarations.filled_fields(&algorithm.type_name) {
+        match filling {
+            Filling::Sent(round) => adversary.histories.push((round.clone(), field.into())),
+            Filling::Restarts => adversary.counters.push(field.into()),
+        }
+    }
+
     // A limit without `restart` is an error, which the extension reports.
     let is_declared =
         adversary != Adversary::default() || algorithm.restart_limits().next().is_some();
