@@ -22,6 +22,8 @@ pub enum Omission {
 pub enum Gap {
     /// A crash has cut off a record.
     CutOff,
+    /// A file has zero bytes, which may stand for lost records.
+    Zeros,
     /// A line is no record, but resembles one.
     Suspect,
     /// A file has no record.
@@ -56,9 +58,12 @@ impl Gap {
     /// Its kind.
     pub fn omission(self) -> Omission {
         match self {
-            Gap::CutOff | Gap::Suspect | Gap::NoRecord | Gap::NoLog | Gap::EndSkipped => {
-                Omission::Unread
-            }
+            Gap::CutOff
+            | Gap::Zeros
+            | Gap::Suspect
+            | Gap::NoRecord
+            | Gap::NoLog
+            | Gap::EndSkipped => Omission::Unread,
             Gap::NoResult | Gap::OtherResult => Omission::Uncompared,
             Gap::EndMissing | Gap::SimilarKeys | Gap::Unsent | Gap::Repeated => Omission::Assumed,
         }

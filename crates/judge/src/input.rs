@@ -125,6 +125,7 @@ pub(crate) struct Cursor<'a> {
     at: usize,
     has_ended: bool,
     place: Line,
+    first_zero: Option<Line>,
 }
 
 impl<'a> Cursor<'a> {
@@ -139,6 +140,7 @@ impl<'a> Cursor<'a> {
             at: 0,
             has_ended: false,
             place,
+            first_zero: None,
         };
 
         let start = cursor.ahead(4)?;
@@ -169,6 +171,11 @@ impl<'a> Cursor<'a> {
         Line { column: 0, ..self.place }
     }
 
+    /// The first line so far with a zero byte. A file system leaves these in place of lost records.
+    pub(crate) fn first_zero(&self) -> Option<Line> {
+        self.first_zero
+    }
+
     /// The bytes that are read so far.
     pub(crate) fn rest(&self) -> &[u8] {
         &self.buffer[self.at..]
@@ -196,6 +203,12 @@ impl<'a> Cursor<'a> {
     pub(crate) fn advance(&mut self, length: usize) {
         let passed = &self.buffer[self.at..self.at + length];
         self.at += length;
+        if self.first_zero.is_none() && passed.contains(&0) {
+            let before = passed.iter().take_while(|byte| **byte != 0);
+            let number = self.place.number + before.filter(|byte| **byte == b'\n').count() as u32;
+            self.first_zero = Some(Line { number, ..self.line() });
+        }
+
         if !passed.contains(&b'\n') {
             self.place.column = self.place.column.saturating_add(length as u32);
             return;

@@ -123,6 +123,7 @@ impl<'a, R: Record> Records<'a, R> {
         let end = (!self.arrays.is_empty()).then(|| self.cursor.line());
         let cut_off = self.cut_off.take().and_then(|error| error.line).or(end);
         cut_off.into_iter().for_each(|line| gaps.add(Gap::CutOff, line));
+        self.cursor.first_zero().into_iter().for_each(|line| gaps.add(Gap::Zeros, line));
         if self.last_record.is_none() {
             gaps.add(Gap::NoRecord, Line { number: 1, ..self.cursor.line() });
         }
@@ -217,7 +218,7 @@ impl<'a, R: Record> Records<'a, R> {
         let text = &self.cursor.rest()[..length];
         Search { place, found: &mut self.found, quotations: 0 }.text(text);
 
-        if self.found.is_empty() && !self.arrays.is_empty() {
+        if self.found.is_empty() && (!self.arrays.is_empty() || is_respelled::<R>(text)) {
             self.found.push_back((place, Item::Suspect));
         } else if self.found.is_empty() && self.last_record != Some(place.number) {
             self.skip(gaps);
@@ -377,6 +378,18 @@ fn remains<R: Record>(text: &[u8], failure: Option<Problem>) -> Option<Item<R>> 
 
 fn likeness<R: Record>(text: &[u8]) -> Likeness {
     R::likeness_of_text(&String::from_utf8_lossy(text).replace('\\', ""))
+}
+
+/// Whether it is an object that would resemble a record in lower case and with double quotes.
+fn is_respelled<R: Record>(text: &[u8]) -> bool {
+    if !text.starts_with(b"{") {
+        return false;
+    }
+
+    let text = String::from_utf8_lossy(text);
+    let respelled = text.to_lowercase().replace('\'', "\"");
+    R::likeness_of_text(&text) == Likeness::Other
+        && R::likeness_of_text(&respelled) != Likeness::Other
 }
 
 /// Whether the first line has one, so that a semicolon before it begins no comment.

@@ -21,6 +21,7 @@ fn words(omission: Omission) -> (Allowance, &'static str, &'static str) {
 fn description(gap: Gap, count: usize) -> String {
     let (noun, rest) = match gap {
         Gap::CutOff => ("record", "cut off"),
+        Gap::Zeros => ("file", "with zero bytes, which may stand for lost records"),
         Gap::Suspect => ("line", "with what may be a damaged record"),
         Gap::NoRecord => ("file", "without a record"),
         Gap::NoLog => ("log", "missing, of the `n` in `init`"),

@@ -170,6 +170,8 @@ fn each_row(
         }
         cursor.advance(length);
     }
+
+    cursor.first_zero().into_iter().for_each(|line| gaps.add(Gap::Zeros, line));
     Ok(last_skipped)
 }
 

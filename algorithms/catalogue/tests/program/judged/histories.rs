@@ -212,6 +212,22 @@ fn records_are_found_in_arrays_over_several_lines_and_inside_loggers() {
     files.with("h", log).expect("judge register h", 0, &["1 answered"]);
 }
 
+#[test]
+fn a_call_that_is_lost_as_a_whole_leaves_a_gap() {
+    let files = Files::new("lost");
+    let (kept, lost) = (history("0 invoke write 1; 0 ok"), history("1 invoke read; 1 ok 2"));
+    let rows = "INFO 0\t:invoke\t:write\t1\nINFO 0\t:ok\t:write\t1\n";
+    for (text, cause) in [
+        (format!("{kept}{}", "\0".repeat(900)), "zero bytes"),
+        (format!("{kept}; note\0\0\0\n{kept}"), "zero bytes"),
+        (format!("{rows}\0\0\0"), "zero bytes"),
+        (format!("{kept}{}", lost.replace('"', "'")), "damaged record"),
+        (format!("{kept}{}", lost.to_uppercase()), "damaged record"),
+    ] {
+        files.with("h", text).expect("judge register h", 3, &[cause]);
+    }
+}
+
 /// Without its last record, the history is right. So each damage there has to be noticed.
 #[test]
 #[ignore = "slow"]
