@@ -76,7 +76,7 @@ mod transfer;
 mod warm_up;
 
 pub use crate::metrics::Figures;
-use authentication::Authentication;
+use authentication::{Authentication, Lendable};
 use catch_up::CatchUp;
 use clients::connections::{Connection, Connections, Flow, WAITING};
 use clients::embedded::Sessions;
@@ -180,7 +180,7 @@ pub(crate) struct Server<S, F: Protocol> {
 
     // The other replicas.
     peers: Peers,
-    authentication: Authentication,
+    authentication: Lendable,
     table: PeerTable,
     heartbeats: Schedule,
     scout: Scout,
@@ -254,13 +254,13 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             comparison: Comparison::new(env, config, &mut replica),
             operations: Operations::new(config),
             operators: Operators::new(config),
-            authentication: Authentication::new(
+            authentication: Lendable::new(Authentication::new(
                 &config.secret,
                 replica.incarnation(),
                 n,
                 config.certificates.is_some(),
                 replica.is_learner(),
-            ),
+            )),
             scout: Scout::new(config, &directory, &members),
             rivals: Rivals::default(),
             clocks: Clocks::default(),
@@ -383,8 +383,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     /// Writes what a turn has produced to the connections.
     pub(crate) fn write_to(&mut self, clients: &mut impl Network) {
-        // No step of the writing uses it, except through the guard.
-        let mut authentication = std::mem::take(&mut self.authentication);
+        let mut authentication = self.authentication.lend();
         self.write_guarded(&mut authentication.guard(clients, self.now));
         self.authentication = authentication;
     }

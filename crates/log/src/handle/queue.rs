@@ -402,8 +402,11 @@ impl<S: Replicated> Embedding<S> {
         }
 
         let dispute = replica.health().and_then(|health| health.dispute);
-        requests
-            .set_refusal(dispute.map(|slot| Error::refused_for_now(Obstacle::Dispute { slot })));
+        if dispute.is_some() || requests.is_refusing() {
+            requests.set_refusal(
+                dispute.map(|slot| Error::refused_for_now(Obstacle::Dispute { slot })),
+            );
+        }
 
         // Not under the lock: the closure of a read may own a handle.
         requests.sweep();

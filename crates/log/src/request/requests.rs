@@ -216,12 +216,16 @@ impl<A: Send + 'static> Requests<A> {
     }
 
     /// While there is a reason, requests fail with it. Open commands lose their answers.
-    #[inline]
+    #[cold]
     pub(crate) fn set_refusal(&mut self, why: Option<Error>) {
         if let Some(why) = &why {
             self.held.drain(|_, proposal| proposal.reply.reject(why.clone(), &self.meters));
         }
         self.refusal = why;
+    }
+
+    pub(crate) fn is_refusing(&self) -> bool {
+        self.refusal.is_some()
     }
 
     /// Takes all of these commands.

@@ -20,6 +20,7 @@ use heardof_node::lineage::SILENT;
 use heardof_node::wire::{self, SectionKind};
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
+use std::ops::{Deref, DerefMut};
 
 /// How many bytes of frames wait for one member. Further ones are dropped, as by a network.
 const MAX_HELD_BYTES: usize = 64 << 10;
@@ -62,6 +63,38 @@ pub(super) struct Authentication {
     /// By process id.
     members: Vec<Member>,
     released: VecDeque<(Pid, Vec<u8>)>,
+}
+
+/// The [`Authentication`] of a server. It is lent to the guard of each write, at the cost of a pointer.
+pub(super) struct Lendable(Option<Box<Authentication>>);
+
+const NOT_LENT: &str = "a write uses the authentication only through its guard";
+
+impl Lendable {
+    pub(super) fn new(authentication: Authentication) -> Lendable {
+        Lendable(Some(Box::new(authentication)))
+    }
+
+    #[inline]
+    pub(super) fn lend(&mut self) -> Lendable {
+        Lendable(self.0.take())
+    }
+}
+
+impl Deref for Lendable {
+    type Target = Authentication;
+
+    #[inline]
+    fn deref(&self) -> &Authentication {
+        self.0.as_ref().expect(NOT_LENT)
+    }
+}
+
+impl DerefMut for Lendable {
+    #[inline]
+    fn deref_mut(&mut self) -> &mut Authentication {
+        self.0.as_mut().expect(NOT_LENT)
+    }
 }
 
 /// A link whose callee has not answered.
@@ -179,7 +212,9 @@ impl Authentication {
         inner: &'a mut N,
         now: u64,
     ) -> Guarded<'a, N> {
-        self.confirmed.drain(..).for_each(|(link, bytes)| inner.send(link, &bytes));
+        if !self.confirmed.is_empty() {
+            self.confirmed.drain(..).for_each(|(link, bytes)| inner.send(link, &bytes));
+        }
         Guarded { authentication: self, inner, now }
     }
 
