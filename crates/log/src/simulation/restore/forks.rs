@@ -5,14 +5,15 @@ use crate::erased::BoxedMachine;
 use crate::handle::machine_at_rest;
 use crate::operation::{Action, Outcome};
 use crate::platform::environment::lock;
+use crate::platform::fs::FileSystem;
 use crate::run::{Skip, Sources, recover_directory};
 use crate::simulation::TIMEOUT;
 use crate::simulation::ledger::Ledger;
 use crate::simulation::operations::BACKUP;
 use crate::simulation::operator::RECOVERY_TIME;
-use crate::simulation::volume::{Content, Volume};
+use crate::simulation::volume::{Content, Mount, Volume};
 use crate::simulation::world::{Crash, World};
-use crate::{Backup, SubscriptionError};
+use crate::{Backup, BackupError, OperationError, SubscriptionError};
 use std::path::PathBuf;
 
 /// What a new history begins with.
@@ -158,6 +159,12 @@ impl World {
         match self.finish(call, RECOVERY_TIME) {
             (Some(Ok(Outcome::Backup(backup))), volume) => {
                 (backup, lock(&volume).files()[BACKUP].clone())
+            }
+            // The file is from before a fork. The operator moves it aside, as the message says.
+            (Some(Err(OperationError::Backup(BackupError::OtherCluster(_)))), volume) => {
+                self.count("backups refused over that of another cluster");
+                Mount::new(&volume).remove(BACKUP.as_ref()).expect("the earlier backup is there");
+                self.back_up()
             }
             (answer, _) => panic!("a backup ends with {answer:?}"),
         }
