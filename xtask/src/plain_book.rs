@@ -12,11 +12,12 @@ use fs_err as fs;
 use markdown::{Book, Contents};
 use std::path::Path;
 
+/// The summary is one line, because the parser of the format reads no more.
 const INDEX_HEAD: &str = "\
 # Heardof
 
-> Heardof is a language for fault-tolerant distributed algorithms, embedded in plain Rust. It comes
-> with a model checker, a prover, a replicated log and a key-value store.
+> Heardof is a language for fault-tolerant distributed algorithms, embedded in plain Rust. It comes \
+with a model checker, a prover, a replicated log and a key-value store.
 
 These files are the manual in plain text. They refer to each other by the command that prints them:
 `heardof manual PAGE#SECTION` is a section of `PAGE.txt`. [llms-full.txt](llms-full.txt) has all
@@ -83,6 +84,7 @@ mod tests {
         let links = index.split("](").skip(1).filter_map(|rest| rest.split(')').next());
         assert_eq!(links.filter(|file| whole.contains(&read(file))).count(), pages + 1);
         assert!(index.contains("\n- [Tutorial](tutorial.txt)\n"), "{index}");
+        assert_eq!(index.matches("\n> ").count(), 1, "{index}");
         assert!(read("introduction.txt").contains("`heardof manual install`"));
 
         fs::remove_dir_all(&site).unwrap();

@@ -66,10 +66,13 @@ pub use scenario::assert_scenario;
 
 use clap::Parser;
 use clap::error::ErrorKind;
+use std::io::Write;
 use std::process::ExitCode;
 
 /// The exit code of a process that writes to a closed pipe: 128 + SIGPIPE.
 const UNREAD: i32 = 141;
+/// The system's code for that write: `ERROR_NO_DATA` or `EPIPE`.
+const BROKEN_PIPE: i32 = if cfg!(windows) { 232 } else { 32 };
 
 /// Runs the command line of this process with the algorithms of `registry`.
 pub fn main(mut registry: Registry) -> ExitCode {
@@ -90,9 +93,10 @@ pub fn main(mut registry: Registry) -> ExitCode {
     // A panic of an algorithm is a finding of the checker, reported with its trace; the default
     // message would only disturb it.
     std::panic::set_hook(Box::new(|info| {
-        // The reader of our output, such as `head`, has closed the pipe.
-        if info.payload_as_str().is_some_and(|said| said.starts_with("failed printing to stdout")) {
-            std::process::exit(UNREAD);
+        // `println!` reports a failed write only in the message of its panic.
+        let said = info.payload_as_str().unwrap_or_default();
+        if let Some(why) = said.strip_prefix("failed printing to stdout: ") {
+            exit_without_output(why);
         }
         if std::env::var_os("RUST_BACKTRACE").is_some()
             || !info.location().is_some_and(|l| is_users(l.file()))
@@ -117,6 +121,17 @@ pub fn main(mut registry: Registry) -> ExitCode {
             ExitCode::from(2)
         }
     }
+}
+
+/// Only a reader that has closed the pipe, such as `head`, is no error.
+fn exit_without_output(why: &str) -> ! {
+    if why == std::io::Error::from_raw_os_error(BROKEN_PIPE).to_string() {
+        std::process::exit(UNREAD);
+    }
+
+    // Standard error may be on the same disk, and a panic in the hook would abort.
+    let _ = writeln!(std::io::stderr(), "error: cannot write to standard output: {why}");
+    std::process::exit(2);
 }
 
 /// Runs one command on the algorithms of `registry`, as a test does:

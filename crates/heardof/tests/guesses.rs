@@ -53,5 +53,7 @@ fn first_drafts_are_checked_as_they_were_written() {
     }
 
     // It does not compile: `Set::count` takes a closure.
-    assert!(read("drafts/matchmaker").is_err_and(|errors| errors.contains("write `len()`")));
+    let errors = read("drafts/matchmaker").err().unwrap_or_default();
+    assert!(errors.contains("write `len()` for the number of distinct elements"), "{errors}");
+    assert!(errors.contains("to count all, write `map.iter()"), "{errors}");
 }

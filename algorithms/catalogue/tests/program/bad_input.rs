@@ -423,6 +423,17 @@ fn foreign(trace: &str) -> String {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn output_to_a_full_disk_is_an_error() {
+    let full = std::fs::File::options().write(true).open("/dev/full").expect("Linux has it");
+    let run = Command::new(PROGRAM).arg("list").stdout(full).output().expect("the program starts");
+
+    let said = String::from_utf8_lossy(&run.stderr);
+    assert_eq!(run.status.code(), Some(2), "{said}");
+    assert!(said.contains("error: cannot write to standard output: No space left"), "{said}");
+}
+
+#[test]
 fn a_reader_that_has_read_enough_is_no_defect() {
     let folder = folder("unread");
     let mut child = Command::new(PROGRAM)

@@ -87,6 +87,7 @@ fn pip_fetches_z3_only_as_a_wheel_and_repairs_the_cache() {
         command.args(["prove", "one_third_rule"]).env_clear().envs(REPEATABLE);
         command.env("HOME", &home).env("PATH", here.join("path"));
         command.envs([("PIP_CONFIG_FILE", "/dev/null"), ("PIP_NO_INDEX", "1"), ("PIP_USER", user)]);
+        command.env("PIP_REQUIRE_VIRTUALENV", user);
         let output = command.env("PIP_FIND_LINKS", here.join(packages)).output().unwrap();
 
         assert_eq!(home.join("started").exists(), packages == "wheel", "{home:?}: {output:?}");

@@ -108,7 +108,11 @@ pub(crate) fn instance(ty: &Type, generics: &[Ty; 3], own: &dyn Fn(&Type) -> Ty)
 /// The hint for a method of iterators without arguments, whose name a collection uses otherwise.
 fn other_arity(receiver: &Ty, name: &str) -> Option<&'static str> {
     match (receiver, name) {
-        (Ty::Set(_) | Ty::Mailbox(_), "count") => Some("write `len()`"),
+        (Ty::Mailbox(_), "count") => Some("write `len()`"),
+        (Ty::Set(_), "count") => Some(
+            "write `len()` for the number of distinct elements. `values()` and `map(..)` have \
+             dropped equal ones; to count all, write `map.iter().filter(|(_, value)| ..).count()`",
+        ),
         (Ty::Set(_), "min") => Some("write `first()`"),
         (Ty::Set(_), "max") => Some("write `last()`"),
         _ => None,

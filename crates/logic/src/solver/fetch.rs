@@ -37,6 +37,8 @@ pub(crate) fn fetch(folder: &Path) -> Result<(), String> {
     pip.args(["--only-binary", ":all:"]);
     // A configuration with `user = true` conflicts with `--target`.
     pip.args(["--no-user", "--target"]).arg(&beside).arg(PACKAGE);
+    // That setting protects the packages of the system, which `--target` does not touch.
+    pip.env("PIP_REQUIRE_VIRTUALENV", "false");
 
     let ran = pip.output().map_err(|error| format!("there is no Python to fetch one: {error}"))?;
     if !ran.status.success() {
