@@ -23,6 +23,7 @@ mod incomplete;
 mod inference;
 mod iterating;
 mod judged;
+mod leases_model;
 mod linearizable;
 mod long_lived;
 #[cfg(unix)]
