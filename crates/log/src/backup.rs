@@ -6,6 +6,9 @@
 //!   length 4 │ bytes │ checksum 8      any number of times; a checksum covers this record and all before it
 //!   0 4 │ checksum 8                   the end
 //! ```
+//!
+//! A first record of 8 bytes says that the age of the backup ends no lease (`age 1`). Earlier releases
+//! write a longer one, and read both.
 
 use crate::cluster::ClusterId;
 use crate::injected_bug::{Bug, injected};
@@ -21,6 +24,7 @@ use std::time::Duration;
 const MAGIC: &[u8] = b"heardof backup ";
 const FORMAT: &str = "1";
 const MAX_FIRST_LINE_BYTES: u64 = 32;
+const FIRST_RECORD_BYTES: usize = 8;
 const MAX_RECORD_BYTES: usize = 1 << 20;
 /// A backup is synced after so many bytes. One sync of gigabytes would hold up the votes on the
 /// same disk.
@@ -39,6 +43,14 @@ pub struct Backup {
     pub time: Duration,
     /// The length of the file.
     pub bytes: u64,
+}
+
+/// A backup that was read to its end.
+pub(crate) struct Verified {
+    pub(crate) backup: Backup,
+    pub(crate) head: HeadSplitter,
+    /// An earlier release has written it, whose deadlines go by the wall clocks.
+    pub(crate) ages_by_wall_clocks: bool,
 }
 
 /// Why a backup cannot be written or read.
@@ -99,7 +111,7 @@ impl Backup {
     /// If the file is no complete and intact backup.
     pub fn verify(file: impl AsRef<Path>) -> Result<Backup, BackupError> {
         let path = file.as_ref();
-        read(open(&Environment::os(), path)?, path, |_| ()).map(|(backup, _)| backup)
+        read(open(&Environment::os(), path)?, path, |_| ()).map(|read| read.backup)
     }
 
     fn of(head: &HeadSplitter, path: &Path, bytes: u64) -> Result<Backup, BackupError> {
@@ -117,15 +129,16 @@ pub(crate) fn open(env: &Environment, path: &Path) -> Result<Box<dyn File>, Back
     env.files.open(path, Mode::Read).map_err(io_error(path))
 }
 
-/// Gives `state` the bytes of the state machine, each after its checksum has matched. Returns the
-/// head of the snapshot, too.
+/// Gives `state` the bytes of the state machine, each after its checksum has matched.
 pub(crate) fn read(
     file: impl Read,
     path: &Path,
     mut state: impl FnMut(&[u8]),
-) -> Result<(Backup, HeadSplitter), BackupError> {
+) -> Result<Verified, BackupError> {
     let (mut reader, mut head) = (Reader::new(file, path)?, HeadSplitter::default());
+    let mut first_length = None;
     while let Some(record) = reader.next_record()? {
+        first_length.get_or_insert(record.len());
         head.put(record, &mut state);
     }
 
@@ -133,7 +146,8 @@ pub(crate) fn read(
     if !file.fill_buf().map_err(io_error(path))?.is_empty() {
         return Err(BackupError::Damaged { path: path.into(), at });
     }
-    Ok((Backup::of(&head, path, at)?, head))
+    let ages_by_wall_clocks = first_length != Some(FIRST_RECORD_BYTES);
+    Ok(Verified { backup: Backup::of(&head, path, at)?, head, ages_by_wall_clocks })
 }
 
 /// The cluster of a backup, from its first records.
@@ -255,11 +269,12 @@ impl Writer {
     /// Appends the next bytes of the snapshot.
     pub(crate) fn put(&mut self, mut bytes: &[u8]) -> Result<(), BackupError> {
         while !bytes.is_empty() {
-            let (first, rest) =
-                bytes.split_at(bytes.len().min(self.max_record_bytes - self.record.len()));
+            let is_first = self.written == first_line().len() as u64;
+            let length = if is_first { FIRST_RECORD_BYTES } else { self.max_record_bytes };
+            let (first, rest) = bytes.split_at(bytes.len().min(length - self.record.len()));
             self.record.extend_from_slice(first);
             bytes = rest;
-            if self.record.len() == self.max_record_bytes {
+            if self.record.len() == length {
                 self.end_record()?;
             }
         }

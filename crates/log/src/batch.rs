@@ -8,20 +8,8 @@
 //! ```
 //!
 //! **Time.** Keys and leases expire by the log's clock: the greatest time of the applied batches,
-//! in milliseconds since 1970. It advances like a monotonic clock, even if wall clocks jump:
-//!
-//! - A running replica proposes the last log time that it knows, plus the time elapsed on its
-//!   monotonic clock. So a new leader continues where the last one stopped.
-//! - A replica that has just started asks a running one. If none knows the time, because the log is
-//!   new or all were down, the leader uses the wall clocks of a majority, but never less than the
-//!   log's time: so the downtime counts. Commands wait for the third of a second in which
-//!   they ask.
-//! - The clock slews toward those wall clocks by a thousandth of the elapsed time. If it differs from
-//!   them by more than two seconds, the log records an
-//!   [offset](crate::StateMachine::clock_offset) instead.
-//!
-//! Logs of earlier versions have the same format, with the leader's wall-clock time, and continue
-//! from their last time.
+//! in milliseconds since 1970. A batch with the time 0 leaves it as it is. `replica/clock.rs` has the
+//! rule by which a replica times its batches.
 //!
 //! Cheap to clone: rounds and the archive of the node share the bytes.
 
@@ -219,6 +207,12 @@ impl Batch {
     #[inline]
     pub(crate) fn has_commands(&self) -> bool {
         self.0[16..18] != CHANGE.to_le_bytes()
+    }
+
+    /// Whether it has a command, and not only room for some.
+    #[inline]
+    pub(crate) fn has_records(&self) -> bool {
+        self.has_commands() && self.0.len() > HEADER
     }
 
     pub(crate) fn text(&self) -> Option<&str> {

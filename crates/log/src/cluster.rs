@@ -11,6 +11,7 @@
 //! | `holders`, `witness` | which directory votes for each member; whether that is an older copy |
 //! | `occupant` | which of several processes with one name is the member |
 //! | `probation` | when a moved, restored or recovered directory may vote |
+//! | `log_time` | what the members tell each other of the clock of the log |
 //! | `wall_time` | which time the clocks of a majority show |
 //! | `formats` | which formats the cluster writes after an upgrade |
 
@@ -18,6 +19,7 @@ pub(crate) mod directory;
 mod fork;
 pub(crate) mod formats;
 pub(crate) mod holders;
+pub(crate) mod log_time;
 pub(crate) mod members;
 pub(crate) mod occupant;
 pub(crate) mod probation;

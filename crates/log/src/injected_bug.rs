@@ -44,6 +44,18 @@ heardof_core::bugs! {
     RelayUnused "relay-unused",
     /// A distant member counts like a near one.
     DistanceIgnored "distance-ignored",
+    /// A reading of another clock is taken to be as old as the last turn before a stall.
+    StallCountsTwice "stall-counts-twice",
+    /// A follower's clock stays ahead of the commands that it applies.
+    FollowerKeepsGain "follower-keeps-gain",
+    /// A reading of another clock counts although commands have followed it.
+    OldReadingFollowed "old-reading-followed",
+    /// A new leader times its batches before it has applied those of the last one.
+    TimedBeforeApplied "timed-before-applied",
+    /// A batch has the time of an earlier reading, from before its commands have arrived.
+    StaleStamp "stale-stamp",
+    /// The wall clocks measure the downtime.
+    DowntimeByWall "downtime-by-wall",
     /// A read is answered without asking other replicas.
     ReadAtOnce "read-at-once",
     /// A new replica takes part before it knows where its epoch begins.

@@ -105,7 +105,7 @@ pub trait StateMachine {
     /// milliseconds since 1970. It never decreases, and is the same on all replicas.
     fn time(&mut self, _now: u64) {}
     /// Receives by how many milliseconds that clock is ahead of the wall clocks of a majority, from
-    /// the next command on. It is 0 unless those were wrong and have been corrected. Subtract it from
+    /// the next command on. It is 0 unless those were set, or all machines were down. Subtract it from
     /// a time that clients see, and keep deadlines by the log's clock. The call is the same on all
     /// replicas, and is repeated after each restore.
     fn clock_offset(&mut self, _offset: i64) {}

@@ -1,6 +1,7 @@
 //! A small file beside the journals, which is replaced as a whole. Its first line has its name, its
 //! format and a checksum of the rest, for example `stopped 1 9f3a`.
 
+pub(crate) mod clock;
 pub(crate) mod earlier_digest;
 pub(crate) mod founding;
 

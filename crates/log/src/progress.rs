@@ -32,6 +32,7 @@
 //!   directory ..  and  witness ..                   what it confirms of its directory, and what the others have
 //!   holders ..  and  claim ..                       the directories that have replaced others; a request for that
 //!   suspect ..  and  waiver ..                      the runs that a verdict waits for; the answers that the sender gives up
+//!   clock SLOT MILLISECONDS [starting]              a time of the log that shortens no lease of the earlier slots
 //!   wall MILLISECONDS                               its wall clock, since 1970
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
@@ -43,6 +44,7 @@ use crate::Location;
 use crate::activity::Hang;
 use crate::cluster::formats::{FormatReport, Formats, Outdated};
 use crate::cluster::holders::{Claim, Holders};
+use crate::cluster::log_time::Reading;
 use crate::cluster::occupant::{Doubt, Presence};
 use crate::cluster::probation::{RunningCluster, RunningClusters};
 use crate::cluster::witness::{Confirmation, Witness};
@@ -293,6 +295,8 @@ pub(crate) struct Heartbeat {
     pub(crate) replicas: Vec<Progress>,
     pub(crate) digests: Digests,
     pub(crate) run: u64,
+    /// `None` from 0.1.7.
+    pub(crate) clock: Option<Reading>,
     pub(crate) wall: u64,
     pub(crate) epoch: Epoch,
     pub(crate) formats: FormatReport,
@@ -489,6 +493,7 @@ impl Heartbeat {
                 ["holders", ..] => beat.holders = Holders::parse(line)?,
                 ref words @ ["claim", ..] => beat.claim = Claim::parse(words),
                 ref words @ ["suspect" | "waiver", ..] => beat.waivers.read(words)?,
+                ["clock", ref words @ ..] => beat.clock = Some(Reading::parse(words)?),
                 ["wall", wall, ..] => beat.wall = wall.parse().ok()?,
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
@@ -600,6 +605,7 @@ impl fmt::Display for Heartbeat {
         }
         self.claim.iter().try_for_each(|claim| writeln!(f, "{claim}"))?;
         write!(f, "{}", self.waivers)?;
+        self.clock.iter().try_for_each(|reading| writeln!(f, "clock {reading}"))?;
         writeln!(f, "wall {}", self.wall)?;
         self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
     }
@@ -616,7 +622,8 @@ mod tests {
                     state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nprotocol 8 3 2\nformats - 4 5\nversions 1 2\n\
                     program 00000000000000ff 9 compared 8\nfounding confirmed 0:7\nfounders 4 6\n\
                     waiting\nunheard 0,2\noutlook 5 1,2 3 stalled\npace 9\nfollows\n\
-                    voteless\nrival 5 copy\nsuspect 7 24\nwaiver 8 3 900\nwall 17\n";
+                    voteless\nrival 5 copy\nsuspect 7 24\nwaiver 8 3 900\nclock 7 15 starting\n\
+                    wall 17\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         let later = later.replace("founders 4 6 more", "founders 4 6");
         for read in [text, &later] {

@@ -81,10 +81,13 @@ pub(crate) use snapshots::HeadSplitter;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use voting::Begun;
 
+#[cfg(any(test, feature = "testing"))]
+pub(crate) use clock::SLACK;
+
 use answers::Answers;
 use catch_up::CatchUp;
 use checkpoints::Checkpoints;
-use clock::{LogClock, Monotonic};
+use clock::LogClock;
 use commands::Commands;
 use forwarding::Forwarded;
 use integrity::Integrity;
@@ -339,7 +342,7 @@ impl<S: InnerMachine> Replica<S> {
         self.abandon_void(node, now);
         let has_applied = self.leadership.timer.turn(now, patience, self.applied);
         if has_applied {
-            self.clock.applied_at = Monotonic(now);
+            self.clock.applied_at = now;
             self.leadership.demand = None;
             // The window has moved.
             self.bypass_suspect(node, now);
@@ -348,7 +351,7 @@ impl<S: InnerMachine> Replica<S> {
         }
         let with_transfers = patience.saturating_add(self.leadership.timer.allowance);
         self.catch_up.turn(now, with_transfers, has_applied);
-        self.run_clock(Monotonic(now));
+        self.run_clock(now);
         if self.recovery.is_needed() {
             self.resume(node, now);
         }
@@ -445,12 +448,9 @@ impl<S: InnerMachine> Replica<S> {
             }
         }
         let before = self.clock.log;
-        if self.clock.applies(batch.time()) {
+        if self.apply_time(slot, batch) {
             self.pass_time(slot, before, batch.time());
             self.machine.time(batch.time());
-            if batch.origin() == self.incarnation {
-                self.clock.is_in_log();
-            }
         }
         let is_replaced = self
             .proposals

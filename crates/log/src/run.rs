@@ -26,12 +26,14 @@ pub use restore::{RestoreError, Restored};
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use skip::Skip;
 
+use crate::cluster::log_time::{Downtime, Steady};
 use crate::config::exposure;
 use crate::config::settings::Settings;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::machine::InnerMachine;
 use crate::machine::Milestone;
+use crate::note::clock::ClockFile;
 use crate::operation::CloseOnDrop;
 use crate::platform::environment::Environment;
 use crate::server::{Beginning, Ending, Parts, Segmented, Server};
@@ -181,12 +183,18 @@ pub(crate) async fn replicate<S: InnerMachine, F: Protocol>(
         }
     };
 
-    let (replica, disk, mut members) =
+    let (mut replica, disk, mut members) =
         admission.open(config, machine).inspect_err(report_removal)?;
     config
         .orderings
         .check_recorded(|id| replica.chain.has_run(id))
         .map_err(ReplicaError::Config)?;
+    let downtime = disk.as_ref().map_or(Downtime::Unknown, |disk| {
+        let cluster = replica.charter().map(|charter| charter.id);
+        ClockFile::new(env, disk.directory()).downtime(cluster, Steady(env.system.steady_time()))
+    });
+    replica.start_clock(env.system.clone(), downtime);
+
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);
     let mut directory = admission.directory(config, &mut parts.0, &members)?;

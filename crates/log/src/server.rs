@@ -263,7 +263,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             )),
             scout: Scout::new(config, &directory, &members),
             rivals: Rivals::default(),
-            clocks: Clocks::default(),
+            clocks: Clocks::new(env, disk.as_ref()),
             acceptance: Acceptance::new(beginning),
             table: PeerTable::new(me, n, replica.incarnation()),
             renewal: Renewal::default(),
@@ -368,6 +368,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             }
             return Err(failure);
         }
+        self.store_clock(true);
+
         let ending = match self.changes.redirect.take() {
             _ if self.shutdown.is_draining() => Ending::Requested,
             _ if self.changes.is_retired => return Err(ReplicaError::Removed),

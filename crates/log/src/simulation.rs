@@ -24,7 +24,8 @@
 //! | `orderings`, `rollout` | the same runs with an algorithm in the place of the slots; changes of it |
 //! | `failing_node`, `fallback` | algorithms that stall, halt or panic; the forced seals that follow |
 //! | `costs`, `thrift` | the syncs of reads and of an idle cluster; the pause when a member shuts down; the frames that a busy leader delays |
-//! | `oracle`, `lockstep`, `segments` | what must hold |
+//! | `clock_faults` | stalls, pauses, downtimes, and slewed or stepped clocks, which must shorten no lease |
+//! | `oracle`, `lockstep`, `segments`, `true_time` | what must hold |
 //! | `digest` | one number for the behaviour of a run, which a refactoring must keep |
 //! | [`testing`] | the same world for a user's state |
 
@@ -36,6 +37,7 @@ mod attempts;
 #[cfg(any(test, feature = "canaries"))]
 mod availability;
 mod clients;
+mod clock_faults;
 #[cfg(test)]
 mod clocks;
 #[cfg(test)]
@@ -77,6 +79,7 @@ pub mod testing;
 mod tests;
 #[cfg(test)]
 mod thrift;
+mod true_time;
 mod upgrade;
 mod volume;
 mod world;

@@ -61,7 +61,8 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
 #[non_exhaustive]
 pub struct Entry {
     /// The log's clock when the leader proposed the command, since 1970. It never decreases, and is
-    /// the same on all replicas. It does not follow wall clocks that are set while the log runs.
+    /// the same on all replicas. It never runs faster than real time by more than 0.2%. So it follows
+    /// no wall clock that is set, and falls behind the date while all machines are down.
     pub time: Duration,
     /// The [version](State::VERSION) as which the command was proposed.
     pub version: u16,

@@ -24,6 +24,17 @@ pub fn unix_time() -> u64 {
         .map_or(0, |since| since.as_millis() as u64)
 }
 
+/// Nanoseconds of a clock that measures leases.
+pub fn steady_time() -> u64 {
+    static START: std::sync::LazyLock<Instant> = std::sync::LazyLock::new(now);
+    now().duration_since(*START).as_nanos() as u64
+}
+
+/// A number that two processes share only if they have the same [`steady_time`].
+pub fn boot_id() -> Option<u64> {
+    None
+}
+
 /// A moment of the monotonic clock by which a blocking operation has to end.
 #[derive(Clone, Copy, Debug)]
 pub struct Deadline(Instant);

@@ -50,7 +50,7 @@ pub use ask::{Access, Channel};
 pub use behaviour::behaviour;
 pub use certificates::{Issuance, authority_key, issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
-pub use clock::{Deadline, unix_time};
+pub use clock::{Deadline, boot_id, steady_time, unix_time};
 pub use cluster::{Cluster, Recovery, TransportKind};
 pub use descriptors::lacks_descriptors;
 pub use digest::{hmac_sha256, sha256};

@@ -14,7 +14,7 @@
 //! Until the log has a tag 2 there is no [`Horizon`], and an id is forgotten when it expires. So a
 //! replay repeats the decisions on a log with tag 1.
 //!
-//! The clock of the log counts downtime, too. So each replica [retains](Retained) expired ids, and
+//! The clock of the log may count downtime, too. So each replica [retains](Retained) expired ids, and
 //! dates an attempt with one of them so far back that this table never takes it for new.
 
 mod enclosed;

@@ -1,8 +1,8 @@
 //! The time by the wall clocks of a majority. For example, if three members show 12:00, 12:00 and
 //! 14:00, it is 12:00. If only the last two answer, it is between 12:00 and 14:00.
 //!
-//! The clock of the log never goes back, and never jumps while a member runs. If it is wrong, the log
-//! records its *offset* from this time, by which states translate absolute times. Durations, and so
+//! The clock of the log follows no wall clock that is set. If it differs from this time, the log
+//! records that *offset*, by which states translate absolute times. Durations, and so
 //! leases, do not depend on the offset.
 
 use heardof_node::lineage::is_majority;
@@ -72,8 +72,7 @@ impl WallTime {
     }
 
     /// The possible time that is nearest to this one.
-    #[inline]
-    pub(crate) fn nearest(self, time: u64) -> u64 {
+    fn nearest(self, time: u64) -> u64 {
         time.max(self.earliest).min(self.latest)
     }
 

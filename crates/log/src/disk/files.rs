@@ -16,6 +16,7 @@
 //! | `founding` | the state with which a typed log has begun |
 //! | `stopped`, `stopped.state` | a state in memory at the last orderly stop, until a snapshot has it |
 //! | `progress` | how far the last run has come, and the hash of the answers so far |
+//! | `log-clock` | the [time of the log](crate::note::clock) at a moment of this boot |
 //! | `digest` | from release 0.1.6: the digest of a typed state, which a replay has to reproduce |
 //! | `restoring` | empty. Says that a restore has not finished |
 //! | `recovering` | the [fork](crate::cluster::Fork) of a recovery that has not finished |
@@ -118,7 +119,7 @@ impl Files {
                 if is_shared {
                     is_of_log(name)
                 } else {
-                    !["lock", "lost+found", RESTORING].contains(&name.as_str())
+                    !["lock", "lost+found", RESTORING, "log-clock"].contains(&name.as_str())
                 }
             })
             .min())

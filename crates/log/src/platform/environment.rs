@@ -30,6 +30,11 @@ pub(crate) trait System: Send + Sync {
     fn unix_time(&self) -> u64;
     /// Milliseconds since some moment in the life of this process.
     fn monotonic_time(&self) -> u64;
+    /// Nanoseconds of a clock that no time service sets or slews. It may stand still while the
+    /// machine is suspended.
+    fn steady_time(&self) -> u64;
+    /// Equal in two processes only if they share that clock; `None` if that is not known.
+    fn boot_id(&self) -> Option<u64>;
     /// A number that no other call returns, on any machine.
     fn random(&self) -> u64;
     /// Starts a background thread.
@@ -263,6 +268,14 @@ impl System for Os {
 
     fn unix_time(&self) -> u64 {
         heardof_net::unix_time()
+    }
+
+    fn steady_time(&self) -> u64 {
+        heardof_net::steady_time()
+    }
+
+    fn boot_id(&self) -> Option<u64> {
+        heardof_net::boot_id()
     }
 
     fn monotonic_time(&self) -> u64 {

@@ -1,193 +1,304 @@
-//! The clock of the log, by which keys and leases expire. [`crate::batch`] describes how it
-//! advances.
+//! The clock of the log, by which keys and leases expire: the greatest time of the applied batches.
+//! It never runs faster than real time by more than 0.2%. For example, a lease of 10 s ends 9.98 s
+//! after it was requested at the earliest, whatever stalls, restarts or is set in between.
+//!
+//! [`lease_clock`] is the rule by which a replica times its batches. Only the steady clocks of the
+//! machines advance it. The wall clocks give a log its first time, and then only the [`offset`].
+//!
+//! The rule needs one proposer at a time, so a leader times a batch only if it knows all earlier
+//! commands. Under an algorithm all members propose at once. There [`ceiling`] keeps their clocks
+//! together instead, and a lease may be shorter by the difference between two of them.
 
+mod ceiling;
+mod lease_clock;
 mod offset;
-mod uptime;
 
-pub(super) use uptime::Monotonic;
+#[cfg(any(test, feature = "testing"))]
+pub(crate) use ceiling::SLACK;
 
 use super::Replica;
+use crate::batch::Batch;
+use crate::cluster::log_time::{Downtime, LogTime, Reading, Steady};
 use crate::cluster::wall_time::{TOLERANCE, WallTime};
+use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
+use crate::platform::environment::System;
+use ceiling::Ceiling;
+use lease_clock::{LeaseClock, Source};
 use offset::Offset;
-use uptime::{Age, Uptime};
+use std::sync::Arc;
 
-/// So long after its start a replica waits for another one that knows the time.
-const UNKNOWN_MILLIS: u64 = 300;
-/// So long it then waits for further members if the wall clocks disagree, and for the leader to
-/// start the clock.
+/// So long a replica waits for the readings of others.
+const WAIT_MILLIS: u64 = 300;
+/// So long it waits for further members if the wall clocks disagree, and for the leader to start the
+/// clock.
 const START_MILLIS: u64 = 1000;
-/// How often it asks.
-const ASK_MILLIS: u64 = 100;
-/// In so many milliseconds the clock of the log comes nearer to the wall time by one.
-const SLEW_MILLIS: u64 = 1000;
 
-/// How a replica knows the time. It passes through these states in this order.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-enum Source {
-    /// Not at all: it has just started, and does not know how much has passed since the log's last
-    /// time.
-    #[default]
-    Unknown,
-    /// Not yet, because the wall clocks of the starting majority disagree.
-    Disputed { since: Age },
-    /// From the wall time, because no other replica knew.
-    Guessed { at: Age },
-    /// From the log, or another replica that knew it; and since then by its monotonic clock.
-    Log,
+/// Whether a replica times its batches.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Phase {
+    /// Not yet. Its clock is safe, but may be far behind those of others.
+    Starting {
+        since: Steady,
+    },
+    /// The same after a pause, under an algorithm.
+    Unsure {
+        since: Steady,
+    },
+    /// By the wall clocks, which have shown `time` at that moment. The log is new, or an earlier
+    /// release has written it. Once a batch has that time, it no longer follows them.
+    Guessing {
+        time: LogTime,
+        at: Steady,
+        is_proposed: bool,
+    },
+    Running,
 }
 
-impl Source {
-    #[inline]
-    fn has_time(self) -> bool {
-        matches!(self, Source::Guessed { .. } | Source::Log)
-    }
+/// Where the steady time comes from.
+enum Ticks {
+    /// A replica without a server takes the time of its turns.
+    Turns(Steady),
+    /// It is read when a batch is timed or applied. The time of a turn may be older than a command
+    /// of that turn.
+    System(Arc<dyn System>),
 }
 
-/// Whose wall clocks a replica goes by.
-#[derive(Clone, Copy, Debug)]
-enum Wall {
-    /// It runs without a server.
-    Own(u64),
-    /// `None` while no majority answers.
-    Majority(Option<WallTime>),
-}
-
-impl Default for Wall {
-    fn default() -> Wall {
-        Wall::Own(0)
-    }
-}
-
-/// What a replica takes for the time of the log. Times without a type are milliseconds since 1970,
-/// as in a batch.
-#[derive(Clone, Debug, Default)]
+/// What a replica takes for the time of the log.
 pub(super) struct LogClock {
-    /// What the clock of the log shows now, as far as this replica knows.
-    pub time: u64,
-    /// The latest time of what is applied.
+    /// The latest time of what is applied, in milliseconds since 1970.
     pub log: u64,
-    source: Source,
+    /// The time of the turn in which a slot was last applied.
+    pub applied_at: u64,
+
+    lease: LeaseClock,
+    ceiling: Ceiling,
+    phase: Phase,
+    ticks: Ticks,
+    /// When the phase `Starting` has ended, until the first slots have had time to bring the present.
+    started_at: Option<Steady>,
+    /// An earlier release has written the data, and has let the wall clocks measure the downtime.
+    trusts_wall: bool,
+
+    /// What the wall clocks of a majority have shown at that moment, if one answers.
+    wall: Option<(WallTime, Steady)>,
+    disputed_since: Option<Steady>,
     offset: Offset,
-    uptime: Uptime,
-    /// The milliseconds that have passed since the last slew.
-    unslewed: u64,
+}
 
-    wall: Wall,
-    /// The age at that reading, and whether the next turn is to review it.
-    read_at: Age,
-    is_wall_new: bool,
+/// What the replica knows when its clock is reviewed.
+#[derive(Clone, Copy)]
+struct Facts {
+    is_alone: bool,
+    has_algorithm: bool,
+    /// It has timed commands that are not applied.
+    has_open: bool,
+}
 
-    /// When a slot was last applied, and when the others are next asked for the time.
-    pub applied_at: Monotonic,
-    ask_at: Monotonic,
+impl Default for LogClock {
+    fn default() -> LogClock {
+        LogClock {
+            log: 0,
+            applied_at: 0,
+            lease: LeaseClock::default(),
+            ceiling: Ceiling::default(),
+            phase: Phase::Running,
+            ticks: Ticks::Turns(Steady::default()),
+            started_at: None,
+            trusts_wall: false,
+            wall: None,
+            disputed_since: None,
+            offset: Offset::default(),
+        }
+    }
 }
 
 impl LogClock {
-    /// Lets the time pass until `now`.
-    fn pass(&mut self, now: Monotonic, is_alone: bool) {
-        let passed = self.uptime.pass(now);
-        if self.is_wall_new {
-            self.read_at = self.uptime.age();
-        }
-
-        if !self.source.has_time() {
-            return self.guess(is_alone);
-        }
-
-        self.unslewed += passed;
-        self.time = self.time.saturating_add(passed);
-        if self.unslewed >= SLEW_MILLIS {
-            self.slew();
-        }
-        self.time = self.time.max(self.log);
-    }
-
-    #[cold]
-    fn slew(&mut self) {
-        let step = self.unslewed / SLEW_MILLIS;
-        self.unslewed %= SLEW_MILLIS;
-
-        if let Some(wall) = self.wall_time() {
-            let target = wall.shifted(self.offset.applied()).nearest(self.time);
-            self.time =
-                target.clamp(self.time.saturating_sub(step), self.time.saturating_add(step));
-        }
-    }
-
-    fn wall_time(&self) -> Option<WallTime> {
-        let elapsed = self.uptime.age().millis() - self.read_at.millis();
-        match self.wall {
-            Wall::Own(time) => Some(WallTime::exact(time)),
-            Wall::Majority(time) => Some(time?.shifted(elapsed.cast_signed())),
-        }
-    }
-
-    /// Starts from the wall time, if no other replica has known better.
-    #[cold]
-    fn guess(&mut self, is_alone: bool) {
-        self.time = self.log;
-        let age = self.uptime.age();
-        let is_due = self.log == 0 || is_alone || age.millis() >= UNKNOWN_MILLIS;
-        let Some(wall) = self.wall_time().filter(|_| is_due) else {
-            return self.source = Source::Unknown;
-        };
-
-        let since = if let Source::Disputed { since } = self.source { since } else { age };
-        if wall.is_disputed() && age < since.plus_millis(START_MILLIS) {
-            return self.source = Source::Disputed { since };
-        }
-
-        // The earliest possible time ends no lease early. A restart may have set the wall clocks,
-        // so the offset may be gone.
-        let earliest = wall.shifted(self.offset.applied().min(0)).earliest();
-        self.time = earliest.max(self.log);
-        self.source = Source::Guessed { at: age };
-        self.is_wall_new = true;
-    }
-
-    /// Follows wall clocks that are set before the guess is in the log. Only in a new log can a step
-    /// forward end no lease.
-    #[cold]
-    fn review_guess(&mut self) {
-        let Some(wall) = self.wall_time().filter(|_| self.is_guessing()) else { return };
-        let wall = wall.shifted(self.offset.applied().min(0));
-
-        let error = wall.error_of(self.time);
-        if error.unsigned_abs() > TOLERANCE && (error > 0 || self.log == 0) {
-            self.time = wall.earliest().max(self.log);
-        }
-    }
-
-    /// Whether this replica must not propose yet. A lease that began at the log's last time would
-    /// end as soon as the downtime is added.
     #[inline]
-    pub(super) fn is_unknown(&self) -> bool {
-        !self.source.has_time() && matches!(self.wall, Wall::Majority(_))
+    fn now(&self) -> Steady {
+        match &self.ticks {
+            Ticks::Turns(now) => *now,
+            Ticks::System(system) => Steady(system.steady_time()),
+        }
+    }
+
+    fn wall_time(&self, now: Steady) -> Option<WallTime> {
+        self.wall.map(|(time, at)| time.shifted(now.millis_since(at).cast_signed()))
+    }
+
+    /// The time that it would give a batch now, in milliseconds; 0 if it waits.
+    #[inline]
+    fn read(&mut self, now: Steady, facts: Facts) -> u64 {
+        if self.lease.has_hints() && !facts.has_open {
+            self.lease.follow_hints(now);
+        }
+        self.lease.raise(LogTime::from_millis(self.log), now);
+        if facts.has_algorithm {
+            self.keep_below_ceiling();
+        }
+
+        match self.phase {
+            Phase::Running => self.lease.last().0.millis(),
+            Phase::Guessing { time, at, .. } => time.plus_nanos(now.nanos_since(at)).millis(),
+            Phase::Starting { .. } | Phase::Unsure { .. } => 0,
+        }
+    }
+
+    /// Ends a wait that is over, and compares the clock with the wall clocks.
+    #[cold]
+    fn review(&mut self, facts: Facts) {
+        let now = self.now();
+        self.note_pause(now, facts.has_algorithm);
+        self.started_at.take_if(|at| now.millis_since(*at) >= START_MILLIS);
+
+        match self.phase {
+            Phase::Starting { since } => {
+                let has_waited = facts.is_alone || now.millis_since(since) >= WAIT_MILLIS;
+                if (has_waited || self.log == 0) && self.wall.is_some() {
+                    self.start(now);
+                }
+            }
+            Phase::Unsure { since } if now.millis_since(since) >= WAIT_MILLIS => {
+                self.phase = Phase::Running;
+            }
+            Phase::Guessing { is_proposed: false, .. } => self.guess(now),
+            Phase::Unsure { .. } | Phase::Guessing { .. } | Phase::Running => {}
+        }
+
+        let time = self.read(now, facts);
+        let wall = self.wall_time(now).filter(|_| time > 0 && self.log > 0);
+        let error = wall.map_or(0, |wall| wall.shifted(self.offset.applied()).error_of(time));
+        self.lease.slew_by(error.saturating_neg());
+        self.offset.review(error, self.started_at.is_some(), now.millis());
+    }
+
+    /// While this replica did not run, the others may have left time out, and an algorithm
+    /// would order its next batch after their commands.
+    #[inline]
+    fn note_pause(&mut self, now: Steady, has_algorithm: bool) {
+        if has_algorithm && now.millis_since(self.lease.last().1) > TOLERANCE {
+            self.doubt(now);
+        }
+    }
+
+    #[cold]
+    fn doubt(&mut self, now: Steady) {
+        if self.phase == Phase::Running {
+            self.phase = Phase::Unsure { since: now };
+        }
+    }
+
+    /// No running replica has told the time.
+    fn start(&mut self, now: Steady) {
+        if self.log > 0 && !self.trusts_wall {
+            return self.run(now);
+        }
+
+        let is_disputed = self.wall_time(now).is_some_and(WallTime::is_disputed);
+        self.disputed_since = is_disputed.then(|| self.disputed_since.unwrap_or(now));
+        if self.disputed_since.is_none_or(|since| now.millis_since(since) >= START_MILLIS) {
+            self.started_at = Some(now);
+            self.guess(now);
+        }
+    }
+
+    /// Takes the earliest possible wall time. A restart may have set the wall clocks, so the offset
+    /// may be gone.
+    fn guess(&mut self, now: Steady) {
+        let Some(wall) = self.wall_time(now) else { return };
+        let earliest = wall.shifted(self.offset.applied().min(0)).earliest();
+        let time = LogTime::from_millis(earliest).max(self.lease.peek(now));
+        self.phase = Phase::Guessing { time, at: now, is_proposed: false };
+    }
+
+    fn run(&mut self, now: Steady) {
+        if self.log == 0 {
+            // There is no downtime that the first slots would have to bring.
+            self.started_at = None;
+        } else if matches!(self.phase, Phase::Starting { .. }) {
+            self.started_at = Some(now);
+        }
+        self.phase = Phase::Running;
+    }
+
+    /// Another clock has timed what was just applied. `is_concurrent`: other members may be timing
+    /// further commands.
+    #[inline]
+    fn follow_commands(&mut self, is_concurrent: bool) {
+        let (now, log) = (self.now(), LogTime::from_millis(self.log));
+        if is_concurrent {
+            self.note_pause(now, true);
+            self.lease.raise(log, now);
+            self.ceiling.note_command(log, now);
+            self.keep_below_ceiling();
+        } else if injected(Bug::FollowerKeepsGain) {
+            self.lease.raise(log, now);
+        } else {
+            self.lease.restart(log, now);
+        }
+    }
+
+    #[inline]
+    fn keep_below_ceiling(&mut self) {
+        let (time, now) = self.lease.last();
+        if let Some(limit) = self.ceiling.lower(time, now) {
+            self.lease.restart(limit, now);
+        }
+    }
+
+    /// The log has a later time now. The guess ends if that comes from it, or from an equal one.
+    #[cold]
+    fn end_guess(&mut self, is_own: bool, before: u64) {
+        let Phase::Guessing { time, at, .. } = self.phase else { return };
+        let now = self.now();
+        let guess = time.plus_nanos(now.nanos_since(at));
+
+        if is_own {
+            self.lease.restart(guess, now);
+        }
+        if is_own || before == 0 || guess.millis() <= self.log.saturating_add(TOLERANCE) {
+            self.phase = Phase::Running;
+            self.started_at.take_if(|_| before == 0);
+        }
+    }
+
+    /// Whether this replica must not propose yet. Its commands would get a time that is long past.
+    #[inline]
+    pub(super) fn is_waiting(&self) -> bool {
+        matches!(self.phase, Phase::Starting { .. } | Phase::Unsure { .. })
+    }
+
+    pub(super) fn is_guessing(&self) -> bool {
+        matches!(self.phase, Phase::Guessing { .. })
+    }
+
+    /// Whether it has left the phase `Starting` less than a second ago.
+    #[inline]
+    pub(super) fn has_just_started(&self) -> bool {
+        self.started_at.is_some()
     }
 
     /// Whether the applied slots have yet to bring the time after a start. The wait for that is
-    /// limited, because only one member proposes it.
+    /// limited, because only one member may propose it.
     #[inline]
     pub(super) fn is_outdated(&self) -> bool {
-        let Source::Guessed { at } = self.source else { return self.is_unknown() };
-        let differs =
-            self.time.saturating_sub(self.log) > UNKNOWN_MILLIS || self.offset.found().is_some();
-        differs && self.uptime.age() < at.plus_millis(START_MILLIS)
-    }
-
-    /// Compares the clocks.
-    #[cold]
-    fn review_offset(&mut self) {
-        let wall = self.wall_time().filter(|_| self.source.has_time() && self.log > 0);
-        let error = wall.map_or(0, |wall| wall.shifted(self.offset.applied()).error_of(self.time));
-        self.offset.review(error, self.is_guessing(), self.uptime.age());
+        let differs = || {
+            let is_behind = self.lease.last().0.millis().saturating_sub(self.log) > WAIT_MILLIS;
+            is_behind || self.is_guessing() || self.offset.found().is_some()
+        };
+        matches!(self.phase, Phase::Starting { .. }) || self.has_just_started() && differs()
     }
 
     /// The offset in the applied slots.
     pub(super) fn applied_offset(&self) -> i64 {
         self.offset.applied()
+    }
+
+    /// Whether the leader is to propose a batch with the downtime that an earlier release has left.
+    #[inline]
+    pub(super) fn has_downtime(&self) -> bool {
+        matches!(self.phase, Phase::Guessing { is_proposed: false, .. }) && self.log > 0
     }
 
     #[inline]
@@ -198,247 +309,190 @@ impl LogClock {
     /// The entry that corrects the offset.
     #[inline]
     pub(super) fn take_correction(&mut self) -> Option<Marker> {
-        self.offset.take_due(self.uptime.age()).map(|offset| Marker::Clock { offset })
+        self.offset.take_due().map(|offset| Marker::Clock { offset })
     }
 
-    /// A batch of this time is applied. Whether the clock of the log goes on with it.
-    #[inline]
-    pub(super) fn applies(&mut self, time: u64) -> bool {
-        // A guess from before the log had a time gives way. Otherwise this replica would make the
-        // clock jump to its wall clock when it leads, and ids would expire early.
-        let is_first = self.is_guessing() && self.log == 0 && time > 0;
-        if is_first && self.time.saturating_sub(time) > UNKNOWN_MILLIS {
-            self.time = time;
+    /// The same in the next epoch, where the time of the turns begins anew.
+    pub(super) fn next_epoch(mut self) -> LogClock {
+        if let Ticks::Turns(now) = &mut self.ticks {
+            *now = Steady::default();
+            self.lease.rebase(*now);
         }
-
-        let is_later = time > self.log;
-        self.log = self.log.max(time);
-        is_later
-    }
-
-    /// What this replica has proposed is in the log, and others go by it.
-    pub(super) fn is_in_log(&mut self) {
-        if self.is_guessing() {
-            self.source = Source::Log;
-        }
-    }
-
-    /// Another replica knows the time.
-    pub(super) fn hears(&mut self, time: u64) {
-        self.time = if self.source == Source::Log { self.time.max(time) } else { time };
-        self.source = Source::Log;
-    }
-
-    /// The time, if it is more than a guess.
-    pub(super) fn known(&self) -> Option<u64> {
-        (self.source == Source::Log).then_some(self.time)
-    }
-
-    pub(super) fn is_guessing(&self) -> bool {
-        matches!(self.source, Source::Guessed { .. })
-    }
-
-    /// Whether to ask others for it now.
-    fn asks(&mut self, now: Monotonic) -> bool {
-        let asks = self.source != Source::Log && now >= self.ask_at;
-        if asks {
-            self.ask_at = now.plus_millis(ASK_MILLIS);
-        }
-        asks
-    }
-
-    /// The same in the next epoch, where the monotonic clock begins anew.
-    pub(super) fn next_epoch(self) -> LogClock {
-        let start = Monotonic::default();
-        LogClock { uptime: self.uptime.next_epoch(), applied_at: start, ask_at: start, ..self }
+        LogClock { applied_at: 0, ceiling: Ceiling::default(), ..self }
     }
 }
 
+/// What the rest of the replica calls.
 impl<S: InnerMachine> Replica<S> {
-    /// Sets the wall-clock time, in milliseconds since 1970. The log's clock starts from it, and
-    /// resumes from it after all were down.
-    pub fn set_clock(&mut self, now: u64) {
-        self.clock.wall = Wall::Own(now);
-    }
-
-    /// The same by the clocks of a majority, if one answers.
-    pub(crate) fn set_wall_time(&mut self, wall: Option<WallTime>) {
-        self.clock.wall = Wall::Majority(wall);
-        self.clock.is_wall_new = true;
-    }
-
-    /// Lets the time pass until `now`, and reviews a new reading of the wall clocks.
     #[inline]
-    pub(super) fn run_clock(&mut self, now: Monotonic) {
-        self.clock.pass(now, self.membership.n() == 1);
-        self.catch_up.is_behind |= self.clock.asks(now);
-
-        if self.clock.is_wall_new {
-            self.clock.is_wall_new = false;
-            self.clock.review_guess();
-            self.clock.review_offset();
+    fn clock_facts(&self) -> Facts {
+        Facts {
+            is_alone: self.membership.n() == 1,
+            has_algorithm: self.has_algorithm(),
+            has_open: self.proposals.are_open() || self.offers.are_open(),
         }
     }
 
-    #[cfg(test)]
-    pub(crate) fn applied_clock(&self) -> (u64, i64) {
-        (self.clock.log, self.clock.applied_offset())
+    #[inline]
+    pub(super) fn run_clock(&mut self, now: u64) {
+        if let Ticks::Turns(turn) = &mut self.clock.ticks {
+            *turn = Steady(now);
+        }
+        if self.clock.phase != Phase::Running || self.clock.has_just_started() {
+            self.clock.review(self.clock_facts());
+        }
+    }
+
+    /// The time for a batch whose commands have all arrived, in milliseconds; 0 if the clock waits.
+    #[inline]
+    pub(super) fn stamp(&mut self) -> u64 {
+        let facts = self.clock_facts();
+        let clock = &mut self.clock;
+        let now = if injected(Bug::StaleStamp) { clock.lease.last().1 } else { clock.now() };
+
+        clock.note_pause(now, facts.has_algorithm);
+        if let Phase::Guessing { is_proposed, .. } = &mut clock.phase {
+            *is_proposed = true;
+        }
+        clock.read(now, facts)
+    }
+
+    /// A slot is being applied. Returns whether it moves the clock of the log.
+    #[inline]
+    pub(super) fn apply_time(&mut self, slot: u64, batch: &Batch) -> bool {
+        let before = self.clock.log;
+        let is_later = batch.time() > before;
+        self.clock.log = before.max(batch.time());
+
+        // The first time of a log replaces every guess, as a command would.
+        let may_grant = batch.has_records() || before == 0 && is_later;
+        if may_grant {
+            self.clock.lease.note_grant(slot, batch.origin());
+        }
+
+        let is_own = batch.origin() == self.incarnation;
+        if !is_own && may_grant {
+            self.clock.follow_commands(before > 0 && self.has_algorithm());
+        } else if !is_own && is_later {
+            let now = self.clock.now();
+            self.clock.note_pause(now, self.has_algorithm());
+            self.clock.lease.raise(LogTime::from_millis(batch.time()), now);
+        }
+        if is_later && self.clock.is_guessing() {
+            self.clock.end_guess(is_own, before);
+        }
+        is_later
+    }
+
+    /// A snapshot with this time and offset has replaced the applied slots.
+    pub(super) fn restore_time(&mut self, time: u64, offset: i64) {
+        let before = std::mem::replace(&mut self.clock.log, time);
+        self.clock.lease.note_unknown_grants(self.applied);
+        self.clock.follow_commands(before > 0 && self.has_algorithm());
+        if time > before {
+            self.clock.end_guess(false, before);
+        }
+        self.apply_offset(offset);
     }
 
     pub(super) fn apply_offset(&mut self, offset: i64) {
         self.clock.offset.apply(offset);
         self.machine.clock_offset(offset);
     }
-
-    /// By how many milliseconds the clock of the log is ahead of the wall time. That is the offset
-    /// in the log, unless a correction is due.
-    pub(crate) fn clock_offset(&self) -> i64 {
-        self.clock.offset.found().unwrap_or(self.clock.applied_offset())
-    }
-
-    /// The time of the log, if this replica knows it: for others that have just started.
-    pub fn log_time(&self) -> Option<u64> {
-        self.clock.known()
-    }
-
-    /// Another replica has sent the time of the log.
-    pub fn hear_time(&mut self, time: u64) {
-        self.clock.hears(time);
-    }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+/// What a server calls.
+impl<S: InnerMachine> Replica<S> {
+    /// Lets the clock run after the replay, with what the data directory says about the downtime.
+    pub(crate) fn start_clock(&mut self, system: Arc<dyn System>, downtime: Downtime) {
+        let now = Steady(system.steady_time());
+        let clock = &mut self.clock;
+        (clock.ticks, clock.phase) = (Ticks::System(system), Phase::Starting { since: now });
+        clock.lease.restart(LogTime::from_millis(clock.log), now);
 
-    const HOUR: u64 = 3_600_000;
-    const THEN: u64 = 1_767_225_600_000;
-
-    fn at(millis: u64) -> Monotonic {
-        Monotonic::default().plus_millis(millis)
-    }
-
-    fn showing(wall: u64) -> LogClock {
-        LogClock { wall: Wall::Own(wall), ..LogClock::default() }
-    }
-
-    /// What a replica takes for the time a second after its start, and a minute later. The log is
-    /// at `THEN`.
-    #[test]
-    fn time_passes_as_on_the_monotonic_clock() {
-        // Its clock at the start and after a second, what it hears meanwhile, whether it is alone,
-        // and the times expected.
-        for (case, walls, heard, is_alone, expected) in [
-            (
-                "others know",
-                [THEN + HOUR, THEN + HOUR],
-                Some(THEN + 5000),
-                false,
-                [THEN + 6000, THEN + 66_000],
-            ),
-            (
-                "no replica knows",
-                [THEN + 5000, THEN + 6000],
-                None,
-                false,
-                [THEN + 6000, THEN + 66_000],
-            ),
-            (
-                "there is no other replica",
-                [THEN + 5000, THEN + 6000],
-                None,
-                true,
-                [THEN + 6000, THEN + 66_000],
-            ),
-            (
-                "its clock jumps ahead",
-                [THEN + 5000, THEN + HOUR],
-                None,
-                true,
-                [THEN + 6000, THEN + 66_000],
-            ),
-            (
-                "its clock jumps back",
-                [THEN + 5000, THEN - HOUR],
-                None,
-                true,
-                [THEN + 6000, THEN + 66_000],
-            ),
-            (
-                "its clock is behind the log",
-                [THEN - HOUR, THEN - HOUR],
-                None,
-                true,
-                [THEN + 1000, THEN + 61_000],
-            ),
-        ] {
-            let (mut clock, mut now) = (LogClock { log: THEN, ..showing(walls[0]) }, Monotonic(17));
-            clock.pass(now, is_alone);
-            heard.into_iter().for_each(|time| clock.hears(time));
-            for (k, expected) in expected.into_iter().enumerate() {
-                for _ in 0..[100, 6000][k] {
-                    now = now.plus_millis(10);
-                    clock.wall = Wall::Own(clock.wall_time().unwrap().earliest() + 10);
-                    clock.pass(now, is_alone);
-                }
-                // It comes nearer to the clock on the wall by a thousandth, and a guess is made
-                // after a while.
-                assert!(
-                    clock.time.abs_diff(expected) <= 100,
-                    "{case}: {} instead of {}",
-                    clock.time - THEN,
-                    expected - THEN
-                );
-                clock.wall = Wall::Own(walls[1]);
+        match downtime {
+            _ if injected(Bug::DowntimeByWall) => clock.trusts_wall = true,
+            Downtime::ByWallClocks => clock.trusts_wall = clock.log > 0,
+            Downtime::Since { incarnation, reading, at } => {
+                clock.lease.hear(Source::EarlierRun(incarnation), reading, at);
             }
+            Downtime::Unknown => {}
         }
     }
 
-    #[test]
-    fn a_guess_gives_way_to_the_first_time_in_the_log() {
-        let mut clock = showing(THEN + HOUR);
-        clock.pass(at(0), false);
-        clock.applies(THEN);
-        clock.pass(at(10), false);
-        assert_eq!((clock.time, clock.known()), (THEN + 10, None));
+    /// Sets the wall-clock time of a replica without a server, in milliseconds since 1970.
+    pub fn set_clock(&mut self, now: u64) {
+        if self.clock.wall.is_none() {
+            self.clock.phase = Phase::Starting { since: self.clock.now() };
+        }
+        self.set_wall_time(Some(WallTime::exact(now)));
     }
 
-    #[test]
-    fn a_guess_follows_a_correction_unless_that_ends_leases() {
-        for case @ (log, corrected, expected) in [
-            (0, THEN, THEN),
-            (0, THEN + 3 * HOUR, THEN + 3 * HOUR),
-            (THEN, THEN + HOUR, THEN + HOUR),
-            (THEN, THEN - HOUR, THEN),
-            (THEN, THEN + 3 * HOUR, THEN + 2 * HOUR),
-        ] {
-            let mut clock = LogClock { log, ..showing(THEN + 2 * HOUR) };
-            clock.pass(at(0), true);
+    /// The same by the clocks of a majority, if one answers.
+    pub(crate) fn set_wall_time(&mut self, wall: Option<WallTime>) {
+        self.clock.wall = wall.map(|time| (time, self.clock.now()));
+        self.clock.review(self.clock_facts());
+    }
 
-            clock.wall = Wall::Own(corrected);
-            clock.review_guess();
-            assert_eq!(clock.time, expected, "{case:?}");
+    /// What the clock shows now, and when that is.
+    pub(crate) fn clock_reading(&self) -> (Reading, Steady) {
+        let now = self.clock.now();
+        let has_time = self.clock.log > 0;
+        let time = if has_time { self.clock.lease.peek(now) } else { LogTime::default() };
+        let is_starting = self.clock.phase != Phase::Running || !has_time;
+        (Reading { slot: self.applied, time, is_starting }, now)
+    }
+
+    /// A member has sent what its clock shows, at most `age` nanoseconds ago if that is known.
+    pub(crate) fn hear_reading(&mut self, who: usize, reading: Reading, age: Option<u64>) {
+        let now = self.clock.now();
+        if let Some(age) = age {
+            let most = (!reading.is_starting).then(|| reading.time.plus_nanos(age));
+            self.clock.ceiling.note_member(who, most, now);
+        }
+
+        let covers = self.clock.lease.hear(Source::Member(who), reading, now);
+
+        if reading.is_starting {
+            return;
+        }
+
+        // Under an algorithm, a replica could propose before it has applied what the reading covers.
+        if !self.has_algorithm() || covers && reading.slot <= self.applied {
+            self.clock.run(now);
+        } else if matches!(self.clock.phase, Phase::Starting { .. } | Phase::Guessing { .. }) {
+            self.clock.run(now);
+            self.clock.doubt(now);
         }
     }
 
-    #[test]
-    fn a_guess_gives_way_to_who_knows() {
-        let mut clock = showing(THEN + HOUR);
-        clock.pass(at(0), false);
-        assert_eq!(
-            (clock.time, clock.known(), clock.asks(at(0)), clock.asks(at(1))),
-            (THEN + HOUR, None, true, false)
-        );
-        clock.hears(THEN);
-        assert_eq!((clock.known(), clock.asks(at(ASK_MILLIS))), (Some(THEN), false));
-        // It never goes back from what it knows, nor behind the log.
-        clock.hears(THEN - 1);
-        clock.log = THEN + 5;
-        clock.pass(at(0), false);
-        assert_eq!(clock.known(), Some(THEN + 5));
-        let mut first = showing(THEN);
-        first.pass(at(0), false);
-        first.is_in_log();
-        assert_eq!(first.known(), Some(THEN));
+    /// The same for a member of 0.1.7, which sends its time after all its slots.
+    pub(crate) fn hear_time(&mut self, who: usize, time: u64) {
+        let slot = self.applied + self.decisions.count() as u64;
+        let time = LogTime::from_millis(time);
+        self.hear_reading(who, Reading { slot, time, is_starting: false }, None);
+    }
+
+    /// The time of the log in milliseconds since 1970, unless this replica is still starting.
+    pub(crate) fn log_time(&self) -> Option<u64> {
+        let (reading, _) = self.clock_reading();
+        (!reading.is_starting).then(|| reading.time.millis())
+    }
+
+    /// By how many milliseconds the clock of the log is ahead of the wall time, if the log has
+    /// recorded that. A replica that catches up passes through offsets that are long gone.
+    pub(crate) fn clock_offset(&self) -> Option<i64> {
+        let is_compared = self.clock.phase == Phase::Running && self.clock.wall.is_some();
+        self.clock.offset.confirmed().filter(|_| is_compared)
+    }
+
+    /// Whether the data directory may say that this release has run its clock.
+    pub(crate) fn has_own_clock(&self) -> bool {
+        !self.clock.trusts_wall || self.clock.phase == Phase::Running
+    }
+
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) fn applied_clock(&self) -> (u64, i64) {
+        (self.clock.log, self.clock.applied_offset())
     }
 }

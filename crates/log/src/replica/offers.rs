@@ -44,6 +44,11 @@ pub(super) struct Offers {
 }
 
 impl Offers {
+    #[inline]
+    pub(super) fn are_open(&self) -> bool {
+        !self.open.is_empty()
+    }
+
     /// Prepares the open batches for the next segment.
     pub(super) fn carry_over(&mut self) {
         self.open.retain(|batch| !batch.ends_segment());
@@ -197,37 +202,35 @@ impl<S: InnerMachine> Replica<S> {
             return;
         }
 
-        // Wall clocks differ, so only one member may start the clock of the log from its own.
         let leads = self.acting_leader() == Some(self.me);
-        let starts_clock = leads && self.clock.is_guessing();
-        let time = if starts_clock { self.clock.time } else { self.clock.known().unwrap_or(0) };
-
         if !self.offers.barriers.is_empty() && self.request().count() < MAX_REQUEST_BATCHES {
             for question in std::mem::take(&mut self.offers.barriers) {
-                self.push_offer(|origin, number| {
+                self.push_offer(|origin, number, time| {
                     Batch::with_marker(origin, number, time, &Marker::Barrier { question })
                 });
             }
         }
-        if leads
+        // After a start, the offset has to precede the first commands of each member.
+        if (leads || self.clock.has_just_started() && self.may_time_offers())
             && self.clock.has_correction()
             && self.request().count() < MAX_REQUEST_BATCHES
             && let Some(offset) = self.clock.take_correction()
         {
-            self.push_offer(|origin, number| Batch::with_marker(origin, number, time, &offset));
+            self.push_offer(|origin, number, time| {
+                Batch::with_marker(origin, number, time, &offset)
+            });
         }
-        if starts_clock || !self.clock.is_outdated() {
-            self.offer_commands(time);
-        }
+        self.offer_commands();
 
+        let starts_clock = leads && self.clock.is_guessing();
         let offers = &mut self.offers;
         let is_demanded = std::mem::take(&mut offers.needs_entry)
             | self.leadership.demand.take().is_some()
             | (starts_clock && offers.open.is_empty());
         if is_demanded && self.request().next().is_none() {
-            self.push_offer(|origin, number| Batch::new(origin, number, None, time, &[]));
+            self.push_offer(|origin, number, time| Batch::new(origin, number, None, time, &[]));
         }
-        self.offer_seal(is_full, time);
+        self.offer_seal(is_full);
     }
 
     /// Stops offering a change of the members or the ordering that is no longer wanted. An algorithm
@@ -245,7 +248,7 @@ impl<S: InnerMachine> Replica<S> {
             self.offers.is_sealing && self.offers.open.pop_back_if(is_withdrawn).is_none();
     }
 
-    fn offer_commands(&mut self, time: u64) {
+    fn offer_commands(&mut self) {
         // The algorithm keeps a request that it has read, even if its client gives up.
         let takes_own = !self.commands.on_hold
             && self.forwards_to() == self.me
@@ -253,20 +256,29 @@ impl<S: InnerMachine> Replica<S> {
         while (takes_own && !self.commands.are_sent() || !self.forwarded.to_propose.is_empty())
             && self.request().count() < MAX_REQUEST_BATCHES
             && self.request().map(|batch| batch.bytes().len()).sum::<usize>() < MAX_REQUEST_BYTES
+            && self.may_time_offers()
         {
+            // The reading may show that this replica was paused.
+            let time = self.stamp();
+            if self.clock.is_waiting() {
+                return;
+            }
+
             self.proposals.number += 1;
             let batch = self.next_commands(self.proposals.number, time);
             self.offers.push(batch);
         }
     }
 
-    fn offer_seal(&mut self, is_full: bool, time: u64) {
+    fn offer_seal(&mut self, is_full: bool) {
         let switch = self.choice.switch();
         let admits = self.offers.applicant;
         if let Some(members) = self.membership.change().cloned() {
-            self.push_offer(|origin, number| Batch::change(origin, number, &members));
+            self.push_offer(|origin, number, _| Batch::change(origin, number, &members));
         } else if let Some(claim) = self.membership.claim().map(Marker::Claim) {
-            self.push_offer(|origin, number| Batch::with_marker(origin, number, time, &claim));
+            self.push_offer(|origin, number, time| {
+                Batch::with_marker(origin, number, time, &claim)
+            });
         } else if is_full || self.offers.needs_seal || admits.is_some() || switch.is_some() {
             let next = switch.unwrap_or(&self.chain.segment().ordering).clone();
             // A switch leaves the algorithm anyway, and an applicant needs its admission.
@@ -274,7 +286,9 @@ impl<S: InnerMachine> Replica<S> {
                 self.choice.failure(&self.chain).filter(|_| switch.is_none() && admits.is_none());
             if failure.is_some() || !next.is_algorithm() {
                 for _ in padding(self.segment(), self.applied) {
-                    self.push_offer(|origin, number| Batch::new(origin, number, None, time, &[]));
+                    self.push_offer(|origin, number, time| {
+                        Batch::new(origin, number, None, time, &[])
+                    });
                 }
             }
 
@@ -282,15 +296,25 @@ impl<S: InnerMachine> Replica<S> {
                 Some(cause) => Marker::Abandon { cause },
                 None => Marker::Seal { next, admits },
             };
-            self.push_offer(|origin, number| Batch::with_marker(origin, number, time, &seal));
+            self.push_offer(|origin, number, time| Batch::with_marker(origin, number, time, &seal));
         } else {
             return;
         }
         self.offers.is_sealing = true;
     }
 
-    fn push_offer(&mut self, batch: impl FnOnce(u64, u64) -> Batch) {
+    /// Wall clocks differ, so the others give the leader a second to start the clock from them.
+    #[inline]
+    fn may_time_offers(&self) -> bool {
+        !self.clock.is_guessing()
+            || !self.clock.has_just_started()
+            || self.acting_leader() == Some(self.me)
+    }
+
+    /// `batch` gets its origin, its number and its time.
+    fn push_offer(&mut self, batch: impl FnOnce(u64, u64, u64) -> Batch) {
+        let time = if self.may_time_offers() { self.stamp() } else { 0 };
         self.proposals.number += 1;
-        self.offers.push(batch(self.incarnation, self.proposals.number));
+        self.offers.push(batch(self.incarnation, self.proposals.number, time));
     }
 }

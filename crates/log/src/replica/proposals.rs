@@ -2,6 +2,7 @@
 
 use super::{MOST, Replica, WINDOW};
 use crate::batch::{Batch, HEADER, ORIGIN_LENGTH, put_origin};
+use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
 use heardof_algorithms_log::SlotVoting;
@@ -26,6 +27,8 @@ pub(super) struct Proposals {
     pub(super) number: u64,
     /// So many slots are to be decided even if there are no commands.
     pub(super) empty_slots: u64,
+    /// The slots before this one may have commands that another run has timed.
+    foreign_end: u64,
 }
 
 /// A proposal with commands.
@@ -36,6 +39,11 @@ struct Proposal {
 }
 
 impl Proposals {
+    #[inline]
+    pub(super) fn are_open(&self) -> bool {
+        !self.open.is_empty()
+    }
+
     /// This slot is applied: the number of the batch that this replica had proposed there.
     #[inline]
     pub(super) fn close(&mut self, slot: u64) -> Option<u64> {
@@ -66,17 +74,20 @@ impl<S: InnerMachine> Replica<S> {
             // The slots of the leader before are open, or will be: there is no need to wait for
             // them.
             self.proposals.next = self.leadership.last().from;
+            self.proposals.foreign_end = self.proposals.next;
         }
         while self.has_to_propose() && self.may_propose() && !node.is_gathering() {
             let slot = self.proposals.next;
             self.proposals.next += 1;
-            if self.is_decided(slot) || node.status(slot).is_some() || self.is_void(slot) {
-                // Other replicas have opened it, and may have forgotten about this leader.
-                continue;
+            // Other replicas may have opened it, and have forgotten about this leader.
+            if !self.is_decided(slot) && node.status(slot).is_none() && !self.is_void(slot) {
+                self.proposals.number += 1;
+                let batch = self.next_batch(slot);
+                self.enter(slot, batch, node, now);
             }
-            self.proposals.number += 1;
-            let batch = self.next_batch(slot);
-            self.enter(slot, batch, node, now);
+            if self.is_reserved(slot) {
+                self.proposals.foreign_end = slot + 1;
+            }
         }
     }
 
@@ -89,6 +100,7 @@ impl<S: InnerMachine> Replica<S> {
             || self.leadership.successor.is_some()
             || self.choice.switch().is_some()
             || self.clock.has_correction()
+            || self.clock.has_downtime()
     }
 
     #[inline]
@@ -100,15 +112,15 @@ impl<S: InnerMachine> Replica<S> {
             && self.leader_of(slot) == self.me
             && self.may_vote_in(slot)
             && self.voting.may_lead(slot)
-            && !self.clock.is_unknown()
-            && (self.may_set_time(slot) || self.proposals.open.is_empty())
+            && !self.clock.is_waiting()
+            && (self.may_set_time() || !self.proposals.are_open() || self.proposals.empty_slots > 0)
     }
 
-    /// Until the log has a time, each leader goes by its own wall clock. If two set it at once, the
-    /// clock of the log would jump by their difference, and request ids would expire early.
+    /// Whether this replica has applied all commands before its next slot, or has timed them itself.
+    /// Its clock may be ahead of the one that has timed the others, and would shorten their leases.
     #[inline]
-    fn may_set_time(&self, slot: u64) -> bool {
-        self.clock.log > 0 || (self.applied..slot).all(|earlier| self.leader_of(earlier) == self.me)
+    fn may_set_time(&self) -> bool {
+        self.applied >= self.proposals.foreign_end || injected(Bug::TimedBeforeApplied)
     }
 
     /// The batch for this slot: the charter, a change of the replicas, a claim, an offset, a seal,
@@ -122,30 +134,33 @@ impl<S: InnerMachine> Replica<S> {
             // If the slot decides something else, the change has to be asked for again.
             return Batch::change(incarnation, number, &members);
         }
-        if !self.may_set_time(slot) {
+        if !self.may_set_time() {
             // Its decision leaves a gap, for which the slots of the earlier leader are opened.
+            self.proposals.empty_slots = self.proposals.empty_slots.saturating_sub(1);
             self.proposals.open.push_back(Proposal { slot, number, bytes: 0 });
             return Batch::new(incarnation, number, None, 0, &[]);
         }
+
+        let time = self.stamp();
         if let Some(claim) = self.membership.take_claim() {
             // Its directory votes a window later.
             self.proposals.empty_slots = WINDOW;
-            return Batch::with_marker(incarnation, number, self.clock.time, &Marker::Claim(claim));
+            return Batch::with_marker(incarnation, number, time, &Marker::Claim(claim));
         }
         if let Some(offset) = self.clock.take_correction() {
-            return Batch::with_marker(incarnation, number, self.clock.time, &offset);
+            return Batch::with_marker(incarnation, number, time, &offset);
         }
         if let Some(next) = self.choice.take_switch() {
             let seal = Marker::Seal { next, admits: None };
-            return Batch::with_marker(incarnation, number, self.clock.time, &seal);
+            return Batch::with_marker(incarnation, number, time, &seal);
         }
         if let Some(successor) = self.leadership.successor.take() {
             // It leads a window later, so a window of slots has to be decided.
             self.proposals.empty_slots = WINDOW;
-            return Batch::new(incarnation, number, Some(successor), self.clock.time, &[]);
+            return Batch::new(incarnation, number, Some(successor), time, &[]);
         }
         self.proposals.empty_slots = self.proposals.empty_slots.saturating_sub(1);
-        let batch = self.next_commands(slot, self.clock.time);
+        let batch = self.next_commands(slot, time);
         let bytes = batch.bytes().len();
         self.proposals.bytes += bytes;
         self.proposals.open.push_back(Proposal { slot, number, bytes });

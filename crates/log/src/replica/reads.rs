@@ -120,7 +120,7 @@ impl<S: InnerMachine> Replica<S> {
 
         if !self.reads.is_asking() {
             let lacks_time = self.clock.log == 0 || self.clock.is_outdated();
-            let is_idle = now > self.clock.applied_at.0 + CLOCK || lacks_time;
+            let is_idle = now > self.clock.applied_at + CLOCK || lacks_time;
             self.reads.ask(is_idle);
             // In an idle log only a command replaces a dead leader, for which each read would wait.
             if is_idle && (self.machine.reads_need_time() || !do_all_vote) {

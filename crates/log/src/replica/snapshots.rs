@@ -342,8 +342,7 @@ impl<S: InnerMachine> Replica<S> {
         assert!(applied > before, "a snapshot moves the replica forward");
         self.catch_up.skip(before, applied);
         self.decisions.skip(before, applied - before);
-        (self.applied, self.sessions, self.log, self.clock.log) =
-            (applied, sessions, Log::default(), time);
+        (self.applied, self.sessions, self.log) = (applied, sessions, Log::default());
         self.integrity.history = history;
         self.leadership.set_terms(terms);
         let place = self.membership.restore(members, removed, self.voter(before));
@@ -366,7 +365,7 @@ impl<S: InnerMachine> Replica<S> {
             .for_each(|session| *unanswered.entry(session).or_default() -= 1);
         unanswered.retain(|_, count| *count > 0);
         unanswered.keys().for_each(|session| self.forget_reads(*session));
-        self.apply_offset(offset);
+        self.restore_time(time, offset);
         self.machine.time(time);
         self.advance();
         Some(unanswered.into_keys().collect())

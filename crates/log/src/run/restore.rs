@@ -3,7 +3,7 @@
 //! Each restore draws a [`Fork`] of its own. Further members join.
 
 use super::old_cluster::{Ask, refuse_running};
-use crate::backup::{self, Backup, BackupError};
+use crate::backup::{self, Backup, BackupError, Verified};
 use crate::batch::Batch;
 use crate::cluster::probation::RunningCluster;
 use crate::cluster::{ClusterId, Fork};
@@ -12,6 +12,7 @@ use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
+use crate::note::clock::ClockFile;
 use crate::platform::environment::Environment;
 use crate::replica::{HeadSplitter, Replica};
 use crate::{Config, Location};
@@ -122,6 +123,7 @@ pub(crate) struct Founding {
     env: Environment,
     own: Location,
     directory: NewDirectory,
+    clock: ClockFile,
 }
 
 impl Founding {
@@ -131,11 +133,12 @@ impl Founding {
         machine: &dyn InnerMachine,
     ) -> Result<Founding, RestoreError> {
         let (own, directory) = vacant_place(env, config, machine)?;
+        let clock = ClockFile::new(env, directory);
         let directory = NewDirectory::open(env, directory, own.owner()).map_err(failed)?;
         if !injected(Bug::RestoreMarkedLate) {
             directory.mark().map_err(failed)?;
         }
-        Ok(Founding { env: env.clone(), own, directory })
+        Ok(Founding { env: env.clone(), own, directory, clock })
     }
 
     /// Leaves the directory as it was, and returns the reason.
@@ -151,17 +154,19 @@ impl Founding {
         let mut replica = Replica::new(Pid::new(0), 1, self.env.system.random(), machine);
         replica.replay([(0, Batch::new(0, 0, None, time, &[]))].into());
         let fork = fork_of(&self.env, &mut replica).map_err(failed)?;
-        self.store(&mut replica, &fork)
+        self.store(&mut replica, &fork, true)
     }
 
     fn store(
         self,
         replica: &mut Replica<BoxedMachine<'_>>,
         fork: &Fork,
+        ages_by_wall_clocks: bool,
     ) -> Result<(), RestoreError> {
         if injected(Bug::RestoreMarkedLate) {
             self.directory.mark().map_err(failed)?;
         }
+        self.clock.reset(ages_by_wall_clocks).map_err(failed)?;
         replica.begin_history(self.own.member(0), fork, self.env.system.unix_time());
         self.directory.finish(replica).map_err(failed)
     }
@@ -180,8 +185,8 @@ pub(crate) fn restore(
     let check = |head: &HeadSplitter| refuse_running(ask, config, &locations_in(head));
 
     match install(env, (file, path), check, &mut replica) {
-        Ok((backup, fork)) => {
-            founding.store(&mut replica, &fork)?;
+        Ok((Verified { backup, ages_by_wall_clocks, .. }, fork)) => {
+            founding.store(&mut replica, &fork, ages_by_wall_clocks)?;
             Ok(Restored { cluster: fork.charter.id, backup })
         }
         Err(why) => Err(founding.refuse(why)),
@@ -200,16 +205,16 @@ fn install(
     (file, path): (impl Read, &Path),
     check: impl FnOnce(&HeadSplitter) -> Result<(), RunningCluster>,
     replica: &mut Replica<BoxedMachine<'_>>,
-) -> Result<(Backup, Fork), RestoreError> {
+) -> Result<(Verified, Fork), RestoreError> {
     let mut reader = replica.machine().snapshot_reader();
     let mut is_readable = true;
-    let (backup, head) =
+    let verified =
         backup::read(file, path, |bytes| is_readable = is_readable && reader.put(bytes))?;
-    check(&head)?;
+    check(&verified.head)?;
 
-    replica.adopt(head.bytes(), reader, is_readable);
+    replica.adopt(verified.head.bytes(), reader, is_readable);
     let fork = fork_of(env, replica);
-    Ok((backup, fork.map_err(|why| RestoreError::Rejected { path: path.into(), why })?))
+    Ok((verified, fork.map_err(|why| RestoreError::Rejected { path: path.into(), why })?))
 }
 
 /// The fork of a replica that was given a backup, or why it rejects that.

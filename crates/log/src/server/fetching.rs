@@ -96,11 +96,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     }
 
     pub(super) fn heard_log_end(&mut self, source: Option<usize>, log_time: Option<u64>) {
-        if let Some(time) = log_time {
-            self.replica.hear_time(time);
-        }
-
         let has_sequel = source.is_some_and(|who| self.peers.list[who].log_request.end_answer());
+        if let (Some(who), Some(time), false) = (source, log_time, has_sequel) {
+            self.hear_time(who, time);
+        }
         if !has_sequel && self.catch_up.note_log_end(source) {
             self.replica.hold(false);
         }

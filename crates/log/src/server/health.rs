@@ -39,6 +39,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let formats = self.negotiate_formats();
         self.review_acceptance();
         self.review_probation();
+        self.store_clock(false);
         self.clocks.take_events().for_each(|event| self.events.emit(&event));
 
         let replicas = self.progress();

@@ -162,6 +162,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             // The leader may not hear the claimant.
             claim: self.own_claim().or_else(|| self.table.direct_claims(self.now).next()),
             waivers: replica.machine().waivers(),
+            clock: Some(replica.clock_reading().0),
             wall: self.env.system.unix_time(),
             time: None,
         }
@@ -270,9 +271,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         self.timing.peers.hear(who, &beat, self.keepalive_epoch());
         self.hear_outlook(who, &beat);
 
-        self.clocks.hurry();
         let before = self.table.report_of(who);
         let round_trip = self.table.note_answer(who, &beat, self.replica.applied(), self.now);
+        self.hear_clocks(who, beat.clock, round_trip);
         if round_trip.is_some_and(|round_trip| self.timing.add_round_trip(who, round_trip)) {
             self.heartbeats.hurry();
         }

@@ -1,6 +1,7 @@
 //! Wrong wall clocks. Durations pass as on monotonic clocks, and absolute times follow a majority.
 
 use super::MS;
+use super::clock_faults::ClockFault;
 use super::system::START;
 use super::world::{Crash, Shape, World};
 use crate::{Batches, Ordering};
@@ -39,6 +40,18 @@ impl World {
         for (time, hours) in found.into_iter().zip([log, absolute]) {
             let error = time.abs_diff(START + self.now() / MS + hours * HOUR);
             assert!(error < 2000, "{found:?}: {error} ms from {hours} hours ahead");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_fault_shortens_a_lease_or_stretches_it_for_no_reason() {
+    for fault in ClockFault::ALL {
+        for ordering in [None, Some(Ordering::of::<StableLog<Batches>>())] {
+            let mut world = World::new(1, Shape { is_typed: true, ..world([0; 3]).shape });
+            world.use_orderings(ordering.into_iter().collect());
+            world.strain_clock_by(fault);
         }
     }
 }

@@ -53,6 +53,8 @@ pub(super) struct Machine {
     pub(super) turns: Cell<u64>,
     /// How many hundredths its monotonic clock is fast.
     pub(super) drift: Cell<u64>,
+    /// Its next turn pauses for so long between reading the clock and reading its input.
+    pub(super) pause_in_turn: Cell<u64>,
     pub(super) is_port_taken: Cell<bool>,
     /// The hosts whose names lead elsewhere here, each with the host that has its old address.
     pub(super) stale_names: RefCell<BTreeMap<usize, usize>>,
@@ -380,6 +382,9 @@ impl<S: InnerMachine, F: Protocol> Platform for Process<'_, '_, S, F> {
         yield_to_world().await;
 
         let now = self.clock();
+        if machine.pause_in_turn.get() > 0 {
+            self.driver.block(machine.pause_in_turn.take()).await;
+        }
         let Process { connections, serving, lines, .. } = self;
         connections.receive(|from, frame| {
             if serving.app.admit_sender(now, remote_of(from))

@@ -1,6 +1,7 @@
 //! What the simulated replicas replicate: counters, and the list of all commands. It serves as a
 //! typed state and as a bare state machine.
 
+use super::true_time::TIMED;
 use crate::{Answers, Entry, FrozenDigest, Protocol, ReplicaHandle, State, StateMachine};
 use heardof_core::value::digest_bytes;
 use heardof_sim::platform::Delays;
@@ -233,6 +234,7 @@ impl Ledger {
     fn add(&mut self, Command { id, key, amount, .. }: Command) -> Answer {
         if id != 0 {
             EXECUTED.set(EXECUTED.get() + 1);
+            TIMED.with_borrow_mut(|timed| timed.push((id, self.time)));
             DELAYS.with_borrow(|delays| delays.note_executed(id.into()));
             *self.sums.entry(key).or_default() += u32::from(amount);
             self.executed.push(id);

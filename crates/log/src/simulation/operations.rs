@@ -116,6 +116,11 @@ impl World {
         }
     }
 
+    pub(super) fn hand_over_to(&mut self, successor: usize) {
+        let call = self.call(successor, Action::Transfer(name_of(successor)));
+        self.finish(call, PATIENCE);
+    }
+
     pub(super) fn transfer_leadership(&mut self, host: usize) {
         let successor = self.random.pick(&self.members());
         let call = self.call(host, Action::Transfer(name_of(successor)));
@@ -198,7 +203,7 @@ impl World {
         let stored = file.as_ref().map(|file| {
             backup::read(&file[..], Path::new(BACKUP), |_| ())
                 .unwrap_or_else(|error| panic!("{error}"))
-                .0
+                .backup
         });
         match answer {
             Some(Ok(Outcome::Backup(backup))) => {

@@ -5,7 +5,9 @@ use super::PEER_PORT;
 use super::digest::{self, Effect};
 use super::ledger::{Answer, Command, ID_LIFETIME, extend_hash};
 use super::lockstep::Recordings;
+use super::true_time::Leases;
 use crate::batch::{Batch, Record};
+use crate::cluster::ClusterId;
 use crate::machine::InnerMachine;
 use crate::ordering::segment::{Cause, Marker, OrderingId, Segment};
 use crate::replica::{Replica, WINDOW};
@@ -36,8 +38,8 @@ pub(super) struct View {
     #[cfg(test)]
     pub(super) log_time: Option<u64>,
     /// The time and the offset in its applied slots.
-    #[cfg(test)]
     pub(super) applied_clock: (u64, i64),
+    pub(super) cluster: Option<ClusterId>,
     pub(super) live_instances: usize,
     pub(super) has_identity: bool,
     pub(super) segment: Segment,
@@ -69,8 +71,8 @@ impl View {
                 .map_or(usize::MAX, host_of),
             #[cfg(test)]
             log_time: replica.log_time(),
-            #[cfg(test)]
             applied_clock: replica.applied_clock(),
+            cluster: replica.charter().map(|charter| charter.id),
             live_instances,
             has_identity: replica.charter().is_some(),
             segment: replica.segment().clone(),
@@ -181,6 +183,7 @@ pub(super) struct Oracle {
     pub(super) retries: VecDeque<Retry>,
     pub(super) cursors: VecDeque<Cursor>,
     pub(super) silence: Silence,
+    pub(super) leases: Leases,
     /// Set by a read that runs although its client has given up.
     pub(super) expired_reads_run: Arc<AtomicBool>,
     pub(super) coverage: Coverage,
@@ -337,6 +340,11 @@ impl Oracle {
     /// Whether an operation has begun so long ago that its client must not retry.
     pub(super) fn is_stale(&self, operation: usize, now: u64) -> bool {
         now - self.history[operation].called > ID_LIFETIME.as_nanos() as u64 / 2
+    }
+
+    /// When a client has first sent the command with this id.
+    pub(super) fn sent_at(&self, id: u32) -> Option<u64> {
+        Some(self.history.get(id.checked_sub(self.first_id)? as usize)?.called)
     }
 
     pub(super) fn operations(&self) -> usize {

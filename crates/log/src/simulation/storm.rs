@@ -385,6 +385,7 @@ pub(super) fn run_among(
         0 => Some(World::stay_away as fn(&mut World)),
         1 => Some(World::upgrade as _),
         2 => Some(World::retry_after_outages as _),
+        3..=5 => Some(World::strain_clock as _),
         _ => None,
     };
     let is_scripted = rolls_back || recovers || has_two_clusters || typed_script.is_some();

@@ -18,6 +18,11 @@ pub(super) struct Process {
     /// In milliseconds since 1970.
     wall_clock: AtomicU64,
     monotonic_clock: AtomicU64,
+    steady_clock: AtomicU64,
+    /// Which start of its machine it runs in.
+    pub(super) boot: u64,
+    /// By how many millionths the steady clock of that machine is fast.
+    pub(super) drift: u64,
     random: Mutex<Random>,
     workers: Mutex<Vec<Tasks>>,
     periodic: Mutex<Vec<Weak<dyn Periodic>>>,
@@ -30,6 +35,9 @@ impl Process {
         Process {
             wall_clock: START.into(),
             monotonic_clock: 0.into(),
+            steady_clock: 0.into(),
+            boot: 0,
+            drift: 0,
             random: Random::new(seed).into(),
             workers: Mutex::default(),
             periodic: Mutex::default(),
@@ -40,6 +48,10 @@ impl Process {
     pub(super) fn set_time(&self, now: u64, skew_ms: u64) {
         self.wall_clock.store(START + now / MS + skew_ms, Ordering::Relaxed);
         self.monotonic_clock.store(now / MS, Ordering::Relaxed);
+
+        // A replica that compares the clocks of two boots gains an hour.
+        let steady = now + now / 1000 * self.drift / 1000 + self.boot * 3_600_000 * MS;
+        self.steady_clock.store(steady, Ordering::Relaxed);
     }
 
     pub(super) fn has_tasks(&self) -> bool {
@@ -87,6 +99,14 @@ impl System for Process {
 
     fn monotonic_time(&self) -> u64 {
         self.monotonic_clock.load(Ordering::Relaxed)
+    }
+
+    fn steady_time(&self) -> u64 {
+        self.steady_clock.load(Ordering::Relaxed)
+    }
+
+    fn boot_id(&self) -> Option<u64> {
+        Some(self.boot)
     }
 
     fn random(&self) -> u64 {

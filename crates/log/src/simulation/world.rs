@@ -9,6 +9,7 @@ use super::ledger::{DELAYS, LaterLedger, Ledger, PROGRAM, Program};
 use super::oracle::{Oracle, View, host_of};
 use super::store::Store;
 use super::system::Process;
+use super::true_time::TIMED;
 use super::volume::{Mount, Volume};
 use super::{CLIENT_PORT, MS, PEER_PORT, TIMEOUT};
 use crate::config::settings::Settings;
@@ -87,6 +88,8 @@ pub(super) struct Host {
     pub(super) program: Program,
     /// How many milliseconds its wall clock is ahead.
     pub(super) skew: u64,
+    /// Differs after each power failure, and from those of all other hosts.
+    boot: u64,
     running: Option<(Later<(), ReplicaError>, Arc<Process>)>,
     is_terminated: bool,
     /// When its next background task runs.
@@ -194,6 +197,7 @@ impl World {
             config: None,
             program: self.hosts.first().map_or(Program::Defective, |first| first.program),
             skew: 0,
+            boot: host as u64,
             running: None,
             is_terminated: false,
             task_at: u64::MAX,
@@ -287,6 +291,8 @@ impl World {
         self.trace(format_args!("host {host} starts as {start:?}"));
         let seed = self.random.number();
         let mut process = Process::new(seed);
+        (process.boot, process.drift) = (self.hosts[host].boot, [0, 500, 1000][host % 3]);
+        process.set_time(self.now(), self.hosts[host].skew);
         if self.shape.is_typed && seed.is_multiple_of(4) {
             self.count("large states");
             process.has_large_state = true;
@@ -362,6 +368,9 @@ impl World {
     pub(super) fn crash(&mut self, host: usize, crash: Crash) {
         self.trace(format_args!("host {host} crashes: {crash:?}"));
         self.remove_process(host);
+        if crash == Crash::Power {
+            self.hosts[host].boot += 100;
+        }
         if crash == Crash::Power && lock(&self.hosts[host].volume).lose_power(&mut self.random) {
             self.oracle.borrow_mut().count("lost commits of a store");
         }
@@ -407,6 +416,7 @@ impl World {
     pub(super) fn enter(&self, host: usize) {
         let Host { machine, program, is_terminated, running, skew, .. } = &self.hosts[host];
         PROGRAM.set(*program);
+        TIMED.take();
         DELAYS.set(machine.delays.clone());
         IS_TERMINATED.set(*is_terminated);
         digest::enter(self.now(), host);
@@ -428,6 +438,8 @@ impl World {
     }
 
     fn after_work(&mut self, host: usize, ended: Poll<Result<(), ReplicaError>>) {
+        self.judge_time(host);
+
         let now = self.now();
         let Host { machine, volume, running, clients, task_at, .. } = &mut self.hosts[host];
         clients.collect(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut());

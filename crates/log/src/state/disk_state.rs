@@ -63,7 +63,7 @@ pub trait DiskState: Sized + Send + 'static {
     }
 
     /// Receives, before each command, by how many milliseconds [`Entry::time`] is ahead of the wall
-    /// clocks of a majority. It is 0 unless those were wrong and have been corrected, and is the same
+    /// clocks of a majority. It is 0 unless those were set or all machines were down, and is the same
     /// on all replicas.
     fn set_clock_offset(&mut self, _offset: i64) {}
 
