@@ -7,10 +7,10 @@ use heardof_store::{Resp, Store};
 #[derive(Default)]
 struct Alone {
     store: Store,
-    /// Of commands, one by one, and what the client is told of them.
-    executed: Vec<Vec<u8>>,
+    /// The answers of commands, and what is said at once (`Err`), in their order.
+    executed: Vec<Result<Vec<u8>, Vec<u8>>>,
+    /// What the client is told.
     answers: Vec<u8>,
-    said: Vec<u8>,
 }
 
 impl ReplicaHandle for Alone {
@@ -18,10 +18,10 @@ impl ReplicaHandle for Alone {
         assert!(command.len() <= MAX_COMMAND, "a replica takes no longer ones");
         let mut answer = vec![];
         self.store.apply(command, &mut answer);
-        self.executed.push(answer);
+        self.executed.push(Ok(answer));
     }
     fn say(&mut self, bytes: &[u8]) {
-        self.said.extend_from_slice(bytes);
+        self.executed.push(Err(bytes.to_vec()));
     }
     fn leads(&self) -> bool {
         true
@@ -47,9 +47,12 @@ fn heard(data: &[u8], at_once: usize) -> (Alone, bool) {
         loop {
             let used = front.hear(&mut speaker, &waiting, &mut alone);
             let executed = std::mem::take(&mut alone.executed);
-            executed
-                .iter()
-                .for_each(|answer| front.answer(&mut speaker, answer, &mut alone.answers));
+            for answer in &executed {
+                match answer {
+                    Ok(answer) => front.answer(&mut speaker, answer, &mut alone.answers),
+                    Err(said) => alone.answers.extend_from_slice(said),
+                }
+            }
             // Nobody else is there who could put in what it waits for.
             if front.waits(&speaker).is_some() {
                 front.wake(&mut speaker, Wake::Over, &mut alone);
@@ -68,7 +71,7 @@ fn heard(data: &[u8], at_once: usize) -> (Alone, bool) {
 pub fn run(data: &[u8]) {
     let Some((at_once, data)) = data.split_first() else { return };
     let ((whole, ends), (parts, end)) = (heard(data, usize::MAX), heard(data, (*at_once).into()));
-    assert!(whole.answers == parts.answers && whole.said == parts.said && ends == end);
+    assert!(whole.answers == parts.answers && whole.executed == parts.executed && ends == end);
     let (mut snapshot, mut again) = (vec![], Store::default());
     whole.store.snapshot(&mut snapshot);
     assert!(again.restore(&snapshot) && again == whole.store);

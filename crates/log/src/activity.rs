@@ -27,14 +27,14 @@ use std::sync::{OnceLock, Weak};
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum Hang {
-    /// `apply` of a typed state. If no replica can finish the command, a recovery can
+    /// `apply` of a command with an index. If no replica can finish the command, a recovery can
     /// [skip](crate::Copies::skip_command) it.
     #[non_exhaustive]
     Command {
         /// The [index](crate::Applied::index) of the command.
         index: u64,
     },
-    /// `apply` of a bare [`StateMachine`](crate::StateMachine).
+    /// `apply` of a bare machine that [allows no skips](crate::StateMachine::allows_skips).
     #[non_exhaustive]
     Slot {
         /// The slot that has the command.
@@ -72,7 +72,7 @@ pub(crate) trait Observer: Send + Sync {
 pub struct Activity {
     kind: AtomicU8,
     slot: AtomicU64,
-    /// 0 for a bare state machine, whose commands have no index.
+    /// 0 for a bare state machine whose commands have no index.
     index: AtomicU64,
     /// The index of the last command that has returned.
     returned: AtomicU64,

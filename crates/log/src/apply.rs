@@ -1,6 +1,7 @@
 //! Executes the log on a typed state. For example, the [`machine`] joins the parts of a command,
 //! looks up its request id, and passes it to the [`executor`] of a state in memory or on disk.
 
+pub(crate) mod bare;
 mod completed;
 mod contents;
 pub(crate) mod entries;

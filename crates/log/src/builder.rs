@@ -385,6 +385,7 @@ impl Builder {
         copies: Copies,
         machine: S,
     ) -> Result<u64, NetError> {
+        let machine = crate::apply::bare::Bare::new(machine, self.settings.events.clone());
         crate::run::recover(&self.settings, &copies, BoxedMachine::new(machine))
     }
 

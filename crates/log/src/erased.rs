@@ -14,8 +14,9 @@ use crate::machine::founding::FoundingReport;
 use crate::machine::programs::{Deployment, ProgramReport};
 use crate::machine::waivers::WaiverReport;
 use crate::machine::{Committed, FaultCell, InnerMachine, Milestone, Standstill, TurnStep};
-use crate::{Embedded, Protocol, ReplicaHandle, Wait, Wake};
+use crate::{Denial, Embedded, Protocol, ReplicaHandle, Wait, Wake};
 use crate::{Fault, Frozen, SnapshotReader, SnapshotWriter};
+use std::any::Any;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -72,11 +73,14 @@ impl InnerMachine for BoxedMachine<'_> {
         fn storage_digests() -> Option<StorageDigests>;
         fn activity() -> Arc<Activity>;
         fn unmet_skip() -> Option<u64>;
+        fn view() -> Option<&dyn Any>;
     }
 
     delegate! {
         &mut Self;
         fn apply(command: &[u8], answer: &mut Vec<u8>);
+        fn apply_unanswered(command: &[u8], scratch: &mut Vec<u8>);
+        fn reclaim() -> bool;
         fn preview(command: &[u8]);
         fn read(command: &[u8], answer: &mut Vec<u8>);
         fn time(now: u64);
@@ -135,7 +139,12 @@ impl Protocol for BoxedProtocol {
         self.0.authenticates_clients()
     }
 
-    fn refusal(&self, why: &str) -> Vec<u8> {
+    #[inline]
+    fn buffered_bytes(&self, connection: &()) -> usize {
+        self.0.buffered_bytes(connection)
+    }
+
+    fn refusal(&self, why: Denial<'_>) -> Vec<u8> {
         self.0.refusal(why)
     }
 

@@ -152,7 +152,7 @@ pub use request::error::{Error, Refusal, RequestError, SubscriptionError};
 pub use request::pending::Pending;
 pub use request::request_id::RequestId;
 pub use run::{Copies, Inspection, RestoreError, Restored, Start, run};
-pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
+pub use server::{Denial, Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
 #[cfg(any(test, feature = "testing"))]
 pub use simulation::testing;
 pub use state::command::MAX_PROPOSAL;

@@ -101,6 +101,39 @@ pub trait StateMachine {
     fn read(&mut self, command: &[u8], answer: &mut Vec<u8>) {
         self.apply(command, answer);
     }
+    /// Executes a command whose client is at another replica, or one that a restart replays. It must
+    /// have the same effect as [`apply`](StateMachine::apply), and may omit the work that only
+    /// produces the answer. What it appends to `scratch` is discarded.
+    #[inline]
+    fn apply_unanswered(&mut self, command: &[u8], scratch: &mut Vec<u8>) {
+        if !self.is_read(command) {
+            self.apply(command, scratch);
+        }
+    }
+    /// Frees a bounded part of what no command can see any more, such as expired keys. Returns
+    /// whether more is left. Each replica calls it at its own pace, so it must change no answer, no
+    /// snapshot and no digest.
+    fn reclaim(&mut self) -> bool {
+        false
+    }
+    /// What the protocol of this replica may [see](crate::ReplicaHandle::view) of the state.
+    fn view(&self) -> Option<&dyn Any> {
+        None
+    }
+    /// Whether commands get an index, by which a recovery can [skip](crate::Copies::skip_command)
+    /// one that no replica can finish. The result must be constant.
+    fn allows_skips(&self) -> bool {
+        false
+    }
+    /// For a machine that allows skips: whether the next command may get the process killed, for
+    /// example for its memory. The replica then records it before it executes it.
+    fn is_hazardous(&self, _command: &[u8]) -> bool {
+        false
+    }
+    /// Names the next command in an event, if it is hazardous or skipped.
+    fn describe(&self, command: &[u8]) -> String {
+        format!("{} bytes", command.len())
+    }
     /// Receives the log's clock at the time the leader proposed the following commands, in
     /// milliseconds since 1970. It never decreases, and is the same on all replicas.
     fn time(&mut self, _now: u64) {}

@@ -286,6 +286,10 @@ impl<S: InnerMachine> Replica<S> {
     pub(crate) fn appeared(&mut self, listens: bool) -> Vec<Vec<u8>> {
         self.machine.appeared(listens)
     }
+    /// See [`StateMachine::reclaim`](crate::StateMachine::reclaim).
+    pub(crate) fn reclaim(&mut self) -> bool {
+        self.machine.reclaim()
+    }
     /// All slots before this one are applied.
     pub fn applied(&self) -> u64 {
         self.applied
@@ -526,12 +530,17 @@ impl<S: InnerMachine> Replica<S> {
             }
             *last = number;
             let from = self.answers.bytes.len();
-            self.machine.apply(bytes, &mut self.answers.bytes);
+            let is_own = incarnation == self.incarnation && !self.commands.is_retired(session);
+            if is_own {
+                self.machine.apply(bytes, &mut self.answers.bytes);
+            } else {
+                self.machine.apply_unanswered(bytes, &mut self.answers.bytes);
+            }
             if self.machine.fault().is_some() {
                 self.fail_machine(MachineStep::Apply { slot: self.applied - 1 });
                 break;
             }
-            if incarnation == self.incarnation && !self.commands.is_retired(session) {
+            if is_own {
                 self.commands.is_applied(record.length());
                 self.answers.push(session, number, from);
                 executed.own = true;

@@ -26,6 +26,7 @@ pub use restore::{RestoreError, Restored};
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use skip::Skip;
 
+use crate::apply::bare::Bare;
 use crate::cluster::log_time::{Downtime, Steady};
 use crate::config::exposure;
 use crate::config::settings::Settings;
@@ -126,6 +127,7 @@ pub(crate) fn serve<S: StateMachine, F: Protocol>(
     }
     let admission = Admission::ask(&Environment::os(), config, start)
         .map_err(|error| error.into_public("configuration"))?;
+    let machine = Bare::new(machine, config.events.clone());
     let served = Scheduler::block_on(async |scheduler| {
         replicate(&scheduler, &admission, config, machine, protocol).await
     });

@@ -78,7 +78,7 @@ mod warm_up;
 pub use crate::metrics::Figures;
 use authentication::{Authentication, Lendable};
 use catch_up::CatchUp;
-use clients::connections::{Connection, Connections, Flow, WAITING};
+use clients::connections::{Connection, Connections, Flow, WAITING, WAITING_READS};
 use clients::embedded::Sessions;
 use clients::handle::{Calls, Handle, ServerState};
 use clients::operators::Operators;
@@ -99,7 +99,7 @@ use peer_table::PeerTable;
 use peers::Peers;
 use probation::Evidence;
 use programs::Programs;
-pub use protocol::{Embedded, Protocol, ReplicaHandle, Requests, Wait, Wake};
+pub use protocol::{Denial, Embedded, Protocol, ReplicaHandle, Requests, Wait, Wake};
 use reads::UnansweredPolls;
 use renewal::Renewal;
 use scout::Scout;
@@ -217,6 +217,8 @@ pub(crate) struct Server<S, F: Protocol> {
 
     /// For the own storage of a learner, which has no journal that would commit it.
     commit_timer: CommitTimer,
+    /// The state has more to [reclaim](crate::StateMachine::reclaim).
+    is_reclaiming: bool,
     health: Health,
     warm_up: WarmUp,
     events: Events,
@@ -299,6 +301,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             fallback: Fallback::new(me),
             is_suspended: false,
             commit_timer: CommitTimer::default(),
+            is_reclaiming: false,
             health: Health::default(),
             warm_up,
             shutdown: Shutdown::new(config.stops.clone()),
@@ -484,6 +487,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 clients.cut(client);
             }
         }
+        if !connections.early.is_empty() {
+            connections.early.drain(..).for_each(|(client, bytes)| clients.send(client, &bytes));
+        }
         replica.answers(|answered, bytes| {
             let client = connections.sessions.client_of(answered[0].session);
             if embedded.as_mut().is_some_and(|embedded| embedded.answered(client, answered)) {
@@ -520,27 +526,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Takes what a connection has sent. Returns how many bytes are used; `None`: the connection is
     /// to be closed.
     fn handle_client_bytes(&mut self, client: ClientId, bytes: &[u8]) -> Option<usize> {
-        let Server {
-            replica,
-            protocol,
-            connections,
-            peers,
-            me,
-            disk,
-            shutdown,
-            now,
-            waiting,
-            health,
-            outgoing,
-            operators,
-            events,
-            ..
-        } = self;
-        let state = ServerState::of(disk.as_ref(), connections, health);
-        let Connections { all, sessions, held, is_full, out, overflow, .. } = connections;
-        let connection = all.entry(client).or_insert(Connection::New);
+        let Server { replica, connections, peers, operators, events, .. } = self;
+        let connection = connections.all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
-            let flow = || Flow::new(client, sessions, replica);
+            let flow = || Flow::new(client, &mut connections.sessions, replica);
             let trust = self.authentication.first_trust();
             let Some(identified) = connection.identified(bytes, peers, trust, flow) else {
                 operators.refuse(client).inspect(|event| events.emit(event));
@@ -553,44 +542,57 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                     .map(|used| used + 1);
             }
         }
-        let (connection, flow) = match connection {
-            Connection::Client(connection, flow) => (connection, flow),
-            Connection::Called => return self.handle_messages(client, Side::Callee, bytes),
+        match connection {
+            Connection::Client(..) => self.handle_requests(client, bytes),
+            Connection::Denied => None,
+            Connection::Called => self.handle_messages(client, Side::Callee, bytes),
             Connection::New | Connection::Certified | Connection::Caller { .. } => {
-                return self.handle_messages(client, Side::Caller, bytes);
+                self.handle_messages(client, Side::Caller, bytes)
             }
-        };
-        if shutdown.is_draining() || overflow.contains(&client) && !protocol.is_health_check(bytes)
-        {
+        }
+    }
+
+    /// The same for a connection that speaks the protocol of the clients.
+    fn handle_requests(&mut self, client: ClientId, bytes: &[u8]) -> Option<usize> {
+        if self.shutdown.is_draining() {
             return Some(0);
         }
+        if self.connections.overflow.contains(&client) && !self.protocol.is_health_check(bytes) {
+            self.deny(client, Denial::TooManyClients);
+            return None;
+        }
+
+        let Server { replica, protocol, connections, disk, waiting, health, .. } = self;
+        let state = ServerState::of(disk.as_ref(), connections, health);
+        let Connections { all, held, is_full, early, out, input, .. } = connections;
+        let Some(Connection::Client(connection, flow)) = all.get_mut(&client) else { return None };
         if let Some(slot) = replica.dispute().filter(|_| !protocol.is_health_check(bytes)) {
-            out.push((client, protocol.refusal(&Obstacle::Dispute { slot }.to_string())));
+            let why = Obstacle::Dispute { slot }.to_string();
+            out.push((client, protocol.refusal(Denial::Unavailable(&why))));
             return None;
         }
         let mut handle = Handle {
             replica,
-            me: *me,
+            me: self.me,
             client,
             flow,
-            brake: &mut outgoing.brake,
+            brake: &mut self.outgoing.brake,
             waiting,
             stopwatch: Some(&mut self.stopwatch),
             state,
             calls: Calls::default(),
         };
         let used = protocol.hear(connection, bytes, &mut handle);
-        let (open, room, is_busy) =
-            (handle.flow.open, handle.room(), handle.replica.waiting() > WAITING);
-        let Calls { said, refused, woken } = handle.calls;
+        let (open, room) = (handle.flow.open, handle.room());
+        let Calls { said, is_early, refused, woken } = handle.calls;
         let waits = protocol.waits(connection).is_some();
         if used.is_some_and(|used| used > 0) {
-            flow.served_at = *now;
+            flow.served_at = self.now;
         }
         // More of a request than that is not read, so it would never be complete.
         let is_endless = used == Some(0) && bytes.len() > MOST_UNUSED && room > 0 && open == 0;
         let used = used.filter(|_| !refused && (!is_endless || waits));
-        *is_full |= is_busy;
+        *is_full |= replica.waiting() > WAITING || replica.reads.bytes() > WAITING_READS;
         if room == 0 && !std::mem::replace(&mut flow.is_held, true) {
             held.push(client);
         }
@@ -598,10 +600,20 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             waiting.turned.push(client);
         }
         if !said.is_empty() {
-            self.stopwatch.meters().errors.add(protocol.is_error(&said).into());
-            out.push((client, said));
+            let errors = said.iter().filter(|said| protocol.is_error(said)).count();
+            self.stopwatch.meters().errors.add(errors as u64);
+            if is_early { early } else { out }.push((client, said.concat()));
         }
+
+        let unused = used.map_or(0, |used| bytes.len().saturating_sub(used));
+        input.update(&mut flow.input, unused + protocol.buffered_bytes(connection));
         woken.into_iter().for_each(|(client, why)| self.wake(client, why));
+        if self.connections.input.is_exceeded() {
+            self.shed_input(client);
+            if let Some(Connection::Denied) = self.connections.all.get(&client) {
+                return None;
+            }
+        }
         used
     }
 }

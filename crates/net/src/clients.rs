@@ -41,15 +41,14 @@ pub(crate) const MAX_CLIENTS: usize = 16_384;
 const NOT_FOR_CLIENTS: usize = 64;
 /// The node stops reading from a client with more than this many bytes of queued replies.
 pub(crate) const ENOUGH_TO_READ: usize = 1 << 20;
-/// A client with more than this many bytes of queued replies is disconnected. Two replies of the
-/// maximum length fit.
+/// A client with more than this many bytes of queued replies is disconnected.
 pub const TOO_MUCH_TO_READ: usize = 160 << 20;
 /// The node stops reading from a client while more than this many of its bytes are unconsumed. Any
 /// unit that the service parses as a whole has to be shorter.
 pub const MOST_UNUSED: usize = 1 << 20;
-/// When the queued replies of all clients exceed this many bytes, clients with more than 64 KiB are
+/// When the queued replies of all clients exceed this many bytes, those with the most are
 /// disconnected.
-pub(crate) const TOO_MUCH_FOR_ALL: usize = 1 << 30;
+pub(crate) const TOO_MUCH_FOR_ALL: usize = 256 << 20;
 const FEW: usize = 64 * 1024;
 /// A connection with another process ends when nothing arrives there for so long.
 const LOST: Duration = Duration::from_millis(500);
@@ -277,8 +276,24 @@ impl Clients {
         write(found.out.end());
         let own = found.out.rest().len();
         self.unwritten += own - before;
-        if own > TOO_MUCH_TO_READ || self.unwritten > TOO_MUCH_FOR_ALL && own > FEW {
+        if own > TOO_MUCH_TO_READ {
             self.close(at);
+        } else if self.unwritten > TOO_MUCH_FOR_ALL {
+            self.shed_replies();
+        }
+    }
+
+    /// Disconnects clients until the queued replies are within their limit. The longest queues go
+    /// first, and among them those of clients that have stopped reading.
+    #[cold]
+    fn shed_replies(&mut self) {
+        while self.unwritten > TOO_MUCH_FOR_ALL {
+            let queues = self.places.iter().enumerate().filter_map(|(place, client)| {
+                let client = client.as_ref()?;
+                Some((client.out.rest().len() << u8::from(client.blocked), place))
+            });
+            let Some((_, longest)) = queues.max() else { return };
+            self.close(longest);
         }
     }
 
@@ -312,6 +327,7 @@ impl Clients {
             && found.id == client
         {
             found.last = true;
+            found.kept = Queue::default();
             self.waiting.push(at);
         }
     }

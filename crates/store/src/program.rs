@@ -60,7 +60,13 @@ fn run(task: Task) -> Result<(), Error> {
         }
         Task::Restore { file, config } => backup::restore(&file, config),
         Task::VerifyBackup { file } => backup::verify(&file),
-        Task::Recover { folder, copies, config } => recover(&folder, copies, config),
+        Task::Recover { folder, copies, skips, config } => {
+            let copies =
+                skips.skip_command.into_iter().fold(Copies::new(copies), Copies::skip_command);
+            let copies =
+                skips.assume_unfinished.into_iter().fold(copies, Copies::assume_unfinished);
+            recover(&folder, copies, config)
+        }
         Task::Inspect { folder, replicas } => inspect(&folder, replicas),
         Task::Certify { folder, replicas, issuance } => certify(&folder, &replicas, issuance),
     }
@@ -71,8 +77,8 @@ fn inspect(folder: &str, replicas: Config) -> Result<(), Error> {
     Ok(())
 }
 
-fn recover(folder: &str, copies: Vec<String>, config: Config) -> Result<(), Error> {
-    let slots = Builder::new(config).recover_machine(Copies::new(copies), Store::default())?;
+fn recover(folder: &str, copies: Copies, config: Config) -> Result<(), Error> {
+    let slots = Builder::new(config).recover_machine(copies, Store::default())?;
     println!(
         "{folder}: recovered up to slot {slots}. This replica is the only member now: start it, \
          then the others with empty folders. One that does not list this replica needs --join"

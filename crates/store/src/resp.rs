@@ -2,7 +2,8 @@
 //!
 //! `*2 $3 GET $1 k`, each part on a line of its own, is a request; `GET k` on one line is the same
 //! by hand. A command of the log is a request as it came, so that nothing is written twice. Answers
-//! are in the order of requests: each goes through the log, whatever it asks for.
+//! are in the order of requests. One that needs no state is sent at once, unless it has to follow
+//! others; so `AUTH` and `INFO` work without a majority.
 //!
 //! `MULTI`, commands, `EXEC` are one command of the log: nothing happens between its parts. After
 //! `WATCH` it does nothing if something has happened to the keys.
@@ -12,27 +13,38 @@
 //!
 //! Source: Redis serialization protocol specification, redis.io/docs/reference/protocol-spec.
 
+mod admission;
 mod figures;
 mod gather;
 mod speaker;
 
 use crate::encoding::*;
+use crate::store::commands::find;
+use admission::Reservations;
 use gather::Gathered;
 use heardof_log::internal::is_equal;
-use heardof_log::{MAX_COMMAND, Protocol, ReplicaHandle, Wait, Wake};
-use speaker::Speaker;
+use heardof_log::{Denial, MAX_COMMAND, Protocol, ReplicaHandle, Wait, Wake};
+use speaker::{Speaker, Step, Turn};
 
 /// How many requests of a connection are taken at once: their answers may be long.
 pub(crate) const MOST_AT_ONCE: usize = 1024;
 
-/// The protocol, and the password that clients have to say; empty: none.
+/// How many bytes a connection may send before it has authenticated, besides the password.
+const MAX_UNAUTHENTICATED: usize = 16 << 10;
+
+/// The protocol of one replica.
 #[derive(Clone, Default)]
-pub struct Resp(pub String);
+pub struct Resp {
+    /// Empty: none.
+    password: String,
+    reservations: Reservations,
+}
 
 /// Shows only whether a password is set.
 impl std::fmt::Debug for Resp {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("Resp").field(&if self.0.is_empty() { "" } else { "<redacted>" }).finish()
+        let password = if self.password.is_empty() { "" } else { "<redacted>" };
+        f.debug_tuple("Resp").field(&password).finish()
     }
 }
 
@@ -44,7 +56,7 @@ impl Protocol for Resp {
     type Connection = Speaker;
 
     fn authenticates_clients(&self) -> bool {
-        !self.0.is_empty()
+        !self.password.is_empty()
     }
 
     fn hear(
@@ -53,29 +65,40 @@ impl Protocol for Resp {
         bytes: &[u8],
         replica: &mut dyn ReplicaHandle,
     ) -> Option<usize> {
+        let mut turn = speaker.begin_turn(replica.room().min(MOST_AT_ONCE));
         let mut at = 0;
         if let Some(gathered) = &mut speaker.gathered {
             match gathered.add(bytes) {
                 Ok((used, false)) => return Some(used),
-                Ok((used, true)) => {
-                    let whole = speaker.gathered.take().map(Gathered::bytes).unwrap_or_default();
-                    let Parsed::Request(words, _) = parse(&whole) else {
-                        return refuse(replica, "expected a request");
-                    };
-                    self.request(speaker, &words, &whole, replica)?;
-                    at = used;
-                }
+                Ok((used, true)) => at = used,
                 Err(why) => return refuse(replica, why),
             }
+            speaker.whole = speaker.gathered.take().map(Gathered::bytes);
         }
-        for _ in 0..MOST_AT_ONCE.min(replica.room()) {
-            if speaker.is_busy(replica) {
+        if !speaker.is_busy(replica)
+            && let Some(whole) = speaker.whole.take()
+        {
+            let Parsed::Request(words, length) = parse(&whole) else {
+                return refuse(replica, "expected a request");
+            };
+            if self.step(speaker, &words, (&whole, length), &mut turn, replica)? == Step::Later {
+                speaker.whole = Some(whole);
+            }
+        }
+
+        for _ in 0..MOST_AT_ONCE {
+            if speaker.is_busy(replica) || speaker.whole.is_some() || speaker.has_said_enough() {
                 break;
             }
-            let (words, length) = match parse(&bytes[at..]) {
+            let rest = &bytes[at..];
+            let parsed = parse(rest);
+            if !self.is_known(speaker) && self.is_too_long(speaker, &parsed, rest) {
+                return refuse(replica, "too much input before authentication");
+            }
+            let (words, length) = match parsed {
                 Parsed::Request(words, length) => (words, length),
-                Parsed::Part if bytes.len() - at <= LONGEST => break,
-                Parsed::Part => match Gathered::begin(&bytes[at..]) {
+                Parsed::Part if rest.len() <= LONGEST => break,
+                Parsed::Part => match Gathered::begin(rest) {
                     Ok(gathered) => {
                         speaker.gathered = Some(gathered);
                         return Some(bytes.len());
@@ -84,26 +107,26 @@ impl Protocol for Resp {
                 },
                 Parsed::Wrong(why) => return refuse(replica, why),
             };
-            let request = &bytes[at..at + length];
-            if speaker.has_to_wait(&words, replica)? {
-                break;
+            match self.step(speaker, &words, (rest, length), &mut turn, replica)? {
+                Step::Done => at += length,
+                Step::Later => break,
             }
-            at += length;
-            self.request(speaker, &words, request, replica)?;
         }
         // Something has to be left of what is not done with, to be looked at again: an empty line
         // says nothing.
-        Some(if speaker.has_parts() { at.saturating_sub(1) } else { at })
+        let is_unfinished = speaker.has_parts() || speaker.whole.is_some();
+        Some(if is_unfinished { at.saturating_sub(1) } else { at })
     }
 
     #[inline]
     fn answer(&mut self, speaker: &mut Speaker, answer: &[u8], out: &mut Vec<u8>) {
-        speaker.answer(answer, out);
+        speaker.answer(answer, out, &mut self.reservations);
     }
 
     #[inline]
     fn is_error(&self, answer: &[u8]) -> bool {
-        answer.first() == Some(&b'-')
+        // Client libraries ask for these notifications at each connect, and expect the error.
+        answer.first() == Some(&b'-') && !answer.starts_with(NO_NOTIFICATIONS.as_bytes())
     }
 
     fn is_health_check(&self, bytes: &[u8]) -> bool {
@@ -112,8 +135,13 @@ impl Protocol for Resp {
         matches!(words[..], [_, path, version] if path.starts_with(b"/") && version.starts_with(b"HTTP/"))
     }
 
-    fn refusal(&self, why: &str) -> Vec<u8> {
-        format!("-CLUSTERDOWN {why}\r\n").into()
+    fn buffered_bytes(&self, speaker: &Speaker) -> usize {
+        speaker.buffered_bytes()
+    }
+
+    fn refusal(&self, why: Denial<'_>) -> Vec<u8> {
+        let code = if let Denial::Unavailable(_) = why { "CLUSTERDOWN" } else { "ERR" };
+        format!("-{code} {why}\r\n").into()
     }
 
     fn waits<'a>(&self, speaker: &'a Speaker) -> Option<Wait<'a>> {
@@ -125,15 +153,69 @@ impl Protocol for Resp {
     }
 }
 
+const NO_NOTIFICATIONS: &str = "-ERR the store sends no maintenance notifications";
 const WRONG_PASSWORD: &str = "-WRONGPASS invalid username-password pair or user is disabled.";
 const NO_PASSWORD: &str = "-ERR AUTH <password> called without any password configured for the \
                            default user. Are you sure your configuration is correct?";
 
 impl Resp {
+    /// Clients have to say this password, unless it is empty.
+    pub fn new(password: String) -> Resp {
+        Resp { password, ..Resp::default() }
+    }
+
+    #[inline]
+    fn is_known(&self, speaker: &Speaker) -> bool {
+        speaker.known || self.password.is_empty()
+    }
+
+    /// Whether the next request of a connection without the password exceeds what that may send.
+    #[cold]
+    fn is_too_long(&self, speaker: &Speaker, next: &Parsed<'_>, rest: &[u8]) -> bool {
+        let length = if let Parsed::Request(_, length) = next { *length } else { rest.len() };
+        speaker.unauthenticated + length > MAX_UNAUTHENTICATED + self.password.len()
+    }
+
+    /// Takes a request, unless it has to wait; `None`: the connection ends. The request is the first
+    /// `length` bytes of the pipeline.
+    #[inline]
+    fn step(
+        &mut self,
+        speaker: &mut Speaker,
+        words: &[&[u8]],
+        (pipeline, length): (&[u8], usize),
+        turn: &mut Turn,
+        replica: &mut dyn ReplicaHandle,
+    ) -> Option<Step> {
+        let request = &pipeline[..length];
+        if turn.room == 0 && !(speaker.is_answered() && needs_no_log(words, request)) {
+            return Some(Step::Later);
+        }
+        if speaker.has_to_wait(words, replica)? {
+            return Some(Step::Later);
+        }
+
+        if !self.is_known(speaker) {
+            speaker.unauthenticated += length;
+        } else if let Some(step) =
+            speaker.check_memory(words, (pipeline, length), turn, &mut self.reservations, replica)
+        {
+            turn.room = turn.room.saturating_sub(1);
+            return Some(step);
+        }
+        turn.room = turn.room.saturating_sub(1);
+        self.request(speaker, words, request, replica)?;
+        Some(Step::Done)
+    }
+
     /// Whether a password is correct. If none is set, any password is accepted together with the
     /// default user's name.
     fn is_right(&self, user: Option<&[u8]>, said: &[u8]) -> bool {
-        if self.0.is_empty() { user == Some(b"default") } else { is_equal(said, self.0.as_bytes()) }
+        if self.password.is_empty() {
+            user == Some(b"default")
+        } else {
+            is_equal(said, self.password.as_bytes())
+        }
     }
 
     /// Does what a request says; `None`: the connection ends.
@@ -147,9 +229,7 @@ impl Resp {
         match words {
             [] => {}
             // An HTTP request from a browser or a monitoring system, not a Redis request.
-            [_, path, version]
-                if version.starts_with(b"HTTP/") && request.first() != Some(&b'*') =>
-            {
+            [_, path, _] if is_http(words, request) => {
                 replica.say(figures::page(path, replica).as_bytes());
                 return None;
             }
@@ -158,21 +238,35 @@ impl Resp {
             {
                 let user = if let [user, _] = said { Some(*user) } else { None };
                 let is_right = said.last().is_some_and(|said| self.is_right(user, said));
-                speaker.known = is_right;
-                let refusal =
-                    if self.0.is_empty() && user.is_none() { NO_PASSWORD } else { WRONG_PASSWORD };
+                speaker.authenticate(is_right);
+                let refusal = if self.password.is_empty() && user.is_none() {
+                    NO_PASSWORD
+                } else {
+                    WRONG_PASSWORD
+                };
                 speaker.says(replica, if is_right { "+OK" } else { refusal });
             }
             [word, options @ ..] if word.eq_ignore_ascii_case(b"HELLO") => {
                 speaker.hello(options, self, replica)
             }
-            _ if !self.0.is_empty() && !speaker.known => {
+            _ if !self.is_known(speaker) => {
                 speaker.says(replica, "-NOAUTH Authentication required.")
             }
             [word, ..] => speaker.request(word, words, request, replica),
         }
         Some(())
     }
+}
+
+fn is_http(words: &[&[u8]], request: &[u8]) -> bool {
+    matches!(words, [_, _, version] if version.starts_with(b"HTTP/") && !request.starts_with(b"*"))
+}
+
+/// Whether a request is answered even while the log takes no more commands.
+fn needs_no_log(words: &[&[u8]], request: &[u8]) -> bool {
+    let command = words.first().and_then(|name| find(name));
+    is_http(words, request)
+        || command.is_some_and(|it| matches!(it.name, "AUTH" | "HELLO" | "CLIENT" | "INFO"))
 }
 
 /// Sends a final error to a client that violates the protocol.

@@ -5,12 +5,18 @@
 //! Random numbers come with the command that needs them.
 
 mod bits;
+pub(crate) mod capacity;
 mod combine;
 pub(crate) mod commands;
 mod common;
 mod dump;
+mod footprint;
+pub(crate) mod forecast;
 mod hashes;
+mod hazard;
 mod keys;
+mod keyspace;
+mod list;
 mod lists;
 mod locks;
 mod numbers;
@@ -33,14 +39,17 @@ use crate::encoding::{
     AGAIN, NEW, PART, Parsed, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT, WATCH,
     WATCH_KEYS, parse,
 };
-use commands::{CommandKind, Group, find, refusal};
+use commands::{CommandKind, Group, Growth, find, refusal};
+use forecast::{Basis, Forecast, MAX_NEED, TOO_LARGE};
 use heardof_log::{Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine};
+use keyspace::Keyspace;
+use list::List;
 use locks::Locks;
 use numbers::{integer, is};
 use parts::Parts;
 use reply::{Executed, MAX_REPLY_BYTES, Reply};
 use sorted::Sorted;
-use std::collections::{BTreeSet, VecDeque};
+use std::any::Any;
 use std::sync::Arc;
 use table::Table;
 use watched::Watched;
@@ -52,19 +61,15 @@ type Bytes = Vec<u8>;
 enum Held {
     Text(Bytes),
     Hash(Table<Bytes>),
-    List(VecDeque<Bytes>),
+    List(List),
     Set(Table<()>),
-    Sorted(Sorted),
+    Sorted(Box<Sorted>),
 }
 
 /// The store.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Store {
-    /// A copy costs nothing, and what changes afterwards is copied then.
-    keys: Table<Arc<Held>>,
-    /// When keys expire, and the same in the order of time.
-    until: Table<u64>,
-    next: BTreeSet<(u64, Bytes)>,
+    keys: Keyspace,
     locks: Locks,
     watched: Watched,
     parts: Parts,
@@ -107,17 +112,25 @@ const TOO_LONG: &str = "-ERR string exceeds maximum allowed size (proto-max-bulk
 /// How long a text may become: a snapshot with a longer one could not be read.
 const LONGEST: usize = 512 << 20;
 
+/// How many expired keys, and how many ended leases or locks, a turn of the replica frees.
+const RECLAIMED_PER_TURN: usize = 1024;
+/// The same for a tick of the log's clock. A replay has no turns.
+const RECLAIMED_PER_TICK: usize = 64;
+
 /// The collection of a key, new if there is none; an error if it holds another type. Call
-/// [`changed`](Store::changed) after changing it.
+/// [`Watched::forget`] after changing it.
 macro_rules! held {
     ($store:expr, $key:expr, $kind:ident) => {{
-        if !$store.keys.contains($key) {
-            $store.insert($key, crate::store::Held::$kind(Default::default()));
+        match $store.keys.get($key).map(|held| &**held) {
+            None => $store.insert($key, crate::store::Held::$kind(Default::default())),
+            Some(crate::store::Held::$kind(_)) => {}
+            Some(_) => return Err(crate::store::WRONG_TYPE),
         }
-        match $store.keys.get_mut($key).map(std::sync::Arc::make_mut) {
-            Some(crate::store::Held::$kind(held)) => held,
-            _ => return Err(crate::store::WRONG_TYPE),
-        }
+        let edit = $store.keys.edit($key, |held| match held {
+            crate::store::Held::$kind(held) => Some(held),
+            _ => None,
+        });
+        edit.ok_or(crate::store::WRONG_TYPE)?
     }};
 }
 
@@ -144,7 +157,7 @@ impl Store {
                 return Ok(());
             }
             [name, key, value] if is(name, "SET") => {
-                self.lasts(key);
+                self.keys.persist(key);
                 self.put(key, value);
                 out.ok();
                 return Ok(());
@@ -162,9 +175,18 @@ impl Store {
             out.line("-ERR unknown command");
             return Ok(());
         }
-        // The reply of this transaction will be discarded, so a read has no effect.
-        if out.is_too_long() && command.kind == CommandKind::Reads {
+        // A read whose reply is discarded has no effect, except on the random numbers of the rest
+        // of its transaction.
+        let draws_numbers = command.kind == CommandKind::Random && out.together;
+        if out.is_too_long() && command.is_read() && !draws_numbers {
             return Ok(());
+        }
+        // A read changes nothing, so it may fail here. A write is refused before it enters the log.
+        if command.growth == Growth::Sources
+            && command.is_read()
+            && Forecast::new(self, Basis::Current).derive(name, arguments) > MAX_NEED
+        {
+            return Err(TOO_LARGE);
         }
         match command.group {
             Group::Strings => self.of_strings(name, arguments, out),
@@ -174,7 +196,7 @@ impl Store {
             Group::Lists => self.of_lists(name, arguments, out),
             Group::Sets => self.of_sets(name, arguments, out),
             Group::Sorted => self.of_sorted(name, arguments, out),
-            Group::Locks => self.locks.request(self.now, name, arguments, out),
+            Group::Locks => self.locks.request(name, arguments, out),
             Group::Server | Group::Connection => server::request(self, name, arguments, out),
         }
     }
@@ -182,9 +204,8 @@ impl Store {
     /// The replicated state of now. A copy costs nothing.
     fn frozen(&self) -> Store {
         Store {
-            keys: self.keys.clone(),
-            until: self.until.clone(),
-            locks: self.locks.clone(),
+            keys: self.keys.frozen(),
+            locks: self.locks.frozen(),
             watched: self.watched.clone(),
             parts: self.parts.clone(),
             is_marked: self.is_marked,
@@ -195,17 +216,8 @@ impl Store {
     /// Puts a text at a key, whatever was there.
     #[inline]
     fn put(&mut self, key: &[u8], value: &[u8]) {
-        self.changed(key);
-        match self.keys.get_mut(key) {
-            None => _ = self.keys.insert(key, Held::Text(value.to_vec()).into()),
-            Some(held) => match Arc::get_mut(held) {
-                Some(Held::Text(held)) => {
-                    held.clear();
-                    held.extend_from_slice(value);
-                }
-                _ => *held = Held::Text(value.to_vec()).into(),
-            },
-        }
+        self.watched.forget(key);
+        self.keys.put(key, value);
     }
 
     /// Puts anything at a key, whatever was there.
@@ -215,14 +227,6 @@ impl Store {
             appeared.push(key.to_vec());
         }
         self.keys.insert(key, held);
-    }
-
-    /// Records a change for clients that watch the key.
-    #[inline]
-    fn changed(&mut self, key: &[u8]) {
-        if !self.watched.is_empty() {
-            self.watched.forget(key);
-        }
     }
 
     /// A collection without elements is none.
@@ -302,7 +306,6 @@ impl Store {
     /// effect on the state is the same.
     fn execute(&mut self, command: &[u8], answer: &mut Vec<u8>, limit: usize) {
         let mut out = Reply::with_limit(answer, limit);
-        out.new = false;
         self.dispatch(command, &mut out);
         let is_transaction = out.together;
         out.finish(|| match is_transaction {
@@ -314,6 +317,7 @@ impl Store {
 
     /// Reads the marks at the start of a command, and executes the requests that follow them.
     fn dispatch(&mut self, mut command: &[u8], out: &mut Reply<'_>) {
+        out.new = false;
         loop {
             match command.split_first() {
                 Some((&NEW, rest)) => (out.new, self.is_marked, command) = (true, true, rest),
@@ -332,7 +336,7 @@ impl Store {
                     let digest = if *mark == WATCH {
                         self.digest_keys(&words)
                     } else {
-                        self.watched.watch(self.now, &words)
+                        self.watched.watch(self.now, &words, &self.keys)
                     };
                     out.raw(&[*mark]);
                     return out.raw(&digest.to_le_bytes());
@@ -368,11 +372,7 @@ impl StateMachine for Store {
         let name =
             command.split(|byte| *byte == b'\n').nth(2).and_then(|line| line.strip_suffix(b"\r"));
         name.is_some_and(|name| {
-            !is(name, "SET")
-                && !is(name, "INCR")
-                && find(name).is_some_and(|command| {
-                    command.kind == CommandKind::Reads || READS.contains(&command.name)
-                })
+            !is(name, "SET") && !is(name, "INCR") && find(name).is_some_and(|it| it.is_read())
         })
     }
 
@@ -387,21 +387,52 @@ impl StateMachine for Store {
         }
     }
 
+    fn apply_unanswered(&mut self, command: &[u8], scratch: &mut Vec<u8>) {
+        let mut out = Reply::discarded(scratch);
+        match command.split_first() {
+            Some((&PART, part)) => {
+                let whole = self.parts.put(self.now, part).unwrap_or_default();
+                whole.inspect(|whole| self.dispatch(whole, &mut out));
+            }
+            _ => self.dispatch(command, &mut out),
+        }
+    }
+
+    fn reclaim(&mut self) -> bool {
+        self.keys.reclaim(RECLAIMED_PER_TURN);
+        self.locks.reclaim(RECLAIMED_PER_TURN);
+        self.is_reclaiming()
+    }
+
+    fn view(&self) -> Option<&dyn Any> {
+        Some(self)
+    }
+
+    #[inline]
+    fn allows_skips(&self) -> bool {
+        true
+    }
+
+    #[inline]
+    fn is_hazardous(&self, command: &[u8]) -> bool {
+        // `SET` and `GET` end at the first condition.
+        !matches!(command, [b'*', _, _, _, b'$', b'3', b'\r', ..]) && self.exceeds_need(command)
+    }
+
+    fn describe(&self, command: &[u8]) -> String {
+        self.summary(command)
+    }
+
     fn begin_history(&mut self, now: u64) {
         self.locks.skip_lost_numbers(now);
     }
 
     fn time(&mut self, now: u64) {
         self.now = now;
-        while let Some((until, _)) = self.next.first()
-            && *until <= now
-            && let Some((_, key)) = self.next.pop_first()
-        {
-            self.until.remove(&key);
-            self.keys.remove(&key);
-            self.changed(&key);
-        }
+        self.keys.time(now);
+        self.keys.reclaim(RECLAIMED_PER_TICK);
         self.locks.time(now);
+        self.locks.reclaim(RECLAIMED_PER_TICK);
         self.watched.time(now);
         self.parts.time(now);
     }
@@ -447,9 +478,6 @@ impl StateMachine for Store {
         self.become_read(reader)
     }
 }
-
-/// They draw random numbers, but change nothing.
-const READS: [&str; 4] = ["HRANDFIELD", "RANDOMKEY", "SRANDMEMBER", "ZRANDMEMBER"];
 
 #[cfg(test)]
 mod tests;

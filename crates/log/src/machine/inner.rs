@@ -7,6 +7,7 @@ use super::programs::{Deployment, ProgramReport};
 use super::waivers::WaiverReport;
 use super::{Fault, FaultCell, Frozen, SnapshotReader, SnapshotWriter, StateMachine};
 use crate::activity::Activity;
+use std::any::Any;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -67,6 +68,16 @@ pub trait InnerMachine {
     fn is_read(&self, command: &[u8]) -> bool;
     fn read(&mut self, command: &[u8], answer: &mut Vec<u8>) {
         self.apply(command, answer);
+    }
+    #[inline]
+    fn apply_unanswered(&mut self, command: &[u8], scratch: &mut Vec<u8>) {
+        self.apply(command, scratch);
+    }
+    fn reclaim(&mut self) -> bool {
+        false
+    }
+    fn view(&self) -> Option<&dyn Any> {
+        None
     }
     fn time(&mut self, now: u64);
     fn clock_offset(&mut self, _offset: i64) {}
@@ -186,6 +197,21 @@ impl<S: StateMachine> InnerMachine for S {
     #[inline]
     fn read(&mut self, command: &[u8], answer: &mut Vec<u8>) {
         StateMachine::read(self, command, answer);
+    }
+
+    #[inline]
+    fn apply_unanswered(&mut self, command: &[u8], scratch: &mut Vec<u8>) {
+        StateMachine::apply_unanswered(self, command, scratch);
+    }
+
+    #[inline]
+    fn reclaim(&mut self) -> bool {
+        StateMachine::reclaim(self)
+    }
+
+    #[inline]
+    fn view(&self) -> Option<&dyn Any> {
+        StateMachine::view(self)
     }
 
     #[inline]

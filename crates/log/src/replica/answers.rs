@@ -27,7 +27,7 @@ pub(super) struct Answers {
     list: Vec<Answered>,
     /// The answers one after the other. A state machine appends to them.
     pub(super) bytes: Vec<u8>,
-    /// How many bytes one session may have here; all together may have twice as many.
+    /// How many bytes the sessions may have here, besides the answer that exceeds it.
     limit: Option<usize>,
     /// The bytes by session, beyond the first [`UNCOUNTED_BYTES`]; `None` for a session whose
     /// answers are dropped.
@@ -54,7 +54,7 @@ impl Answers {
         let length = self.bytes.len() - from;
         let fits = |before: usize| {
             before + length <= SMALL_BYTES
-                || from <= 2 * limit && (before == 0 || before + length <= limit)
+                || from <= limit && (before == 0 || before + length <= limit)
         };
         *counted = counted.filter(|before| fits(*before)).map(|before| before + length);
         counted.is_some()

@@ -54,8 +54,9 @@ impl Copies {
         Copies { term_of: Some(Arc::new(term_of)), ..self }
     }
 
-    /// Leaves out a command of a typed state that no replica can finish. The events `hang` and
-    /// `command_failed` name its index. Call this again for a later command at which the recovery
+    /// Leaves out a command that no replica can finish. A bare machine has to
+    /// [allow](crate::StateMachine::allows_skips) that. The events `hang`, `command_failed` and
+    /// `command_hazardous` name its index. Call this again for a later command at which the recovery
     /// stops.
     ///
     /// The recovery is refused unless the directory of every member records that its replica has

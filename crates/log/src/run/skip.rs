@@ -31,11 +31,14 @@ pub(super) struct Evidence {
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Refusal {
-    #[error("only a typed state can skip a command; repair the state machine instead")]
+    #[error(
+        "only a typed state, or a machine that `allows_skips`, can skip a command; repair the \
+         state machine instead"
+    )]
     BareMachine,
     #[error(
         "no directory records the command at index {0} as unfinished, so it is not skipped; take \
-         the index from the event `hang` or `command_failed`"
+         the index from the event `hang`, `command_failed` or `command_hazardous`"
     )]
     NotRecorded(u64),
     #[error(

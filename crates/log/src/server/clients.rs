@@ -7,12 +7,15 @@
 //! | `sessions` | the session of each client, and the commands of clients that have gone |
 //! | `freshness` | whether the commands that another replica forwards are recent |
 //! | `handle` | what a protocol may ask of the replica |
+//! | `input`, `denial` | the limit on what all clients have sent; clients that are turned away |
 //! | `waiting`, `wake` | clients that wait until there is something for them |
 
 pub(super) mod connections;
+mod denial;
 pub(super) mod embedded;
 pub(super) mod freshness;
 pub(super) mod handle;
+mod input;
 pub(super) mod operators;
 pub(super) mod sessions;
 pub(super) mod waiting;

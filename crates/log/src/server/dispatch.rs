@@ -13,6 +13,9 @@ use heardof_core::Pid;
 use heardof_core::value::decode_all;
 use heardof_net::ClientId;
 
+/// How long a message may be before its sender has proved the secret.
+const MAX_UNPROVED_BYTES: usize = 16 << 10;
+
 /// What happens to a message before it is decoded.
 enum Admission {
     Handle,
@@ -64,8 +67,11 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         if let Some(who) = callee.filter(|_| !rest.is_empty()) {
             self.catch_up.note_arriving(who, self.time());
         }
-        (message::announced_length(rest) <= Some(MAX_MESSAGE_BYTES))
-            .then_some(bytes.len() - rest.len())
+        let is_allowed = message::announced_length(rest).is_none_or(|length| {
+            length <= MAX_UNPROVED_BYTES
+                || length <= MAX_MESSAGE_BYTES && self.is_authenticated(from, sender)
+        });
+        is_allowed.then_some(bytes.len() - rest.len())
     }
 
     #[inline]

@@ -3,6 +3,8 @@
 use crate::metrics::{Figures, Metrics};
 use crate::progress::Health;
 use heardof_net::Waker;
+use std::any::Any;
+use std::fmt;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -50,8 +52,13 @@ pub trait Protocol {
     fn is_health_check(&self, _bytes: &[u8]) -> bool {
         false
     }
-    /// The error for a client of a replica that serves nothing, before its connection is closed.
-    fn refusal(&self, _why: &str) -> Vec<u8> {
+    /// How many bytes a connection keeps of what it has used, such as an open transaction. If all
+    /// clients together keep more than 256 MB, the replica disconnects the one with the most.
+    fn buffered_bytes(&self, _connection: &Self::Connection) -> usize {
+        0
+    }
+    /// The error for a client that the replica does not serve, before its connection is closed.
+    fn refusal(&self, _why: Denial<'_>) -> Vec<u8> {
         vec![]
     }
     /// The commands of the program that this replica is part of, if it has any besides those of
@@ -73,7 +80,12 @@ pub trait ReplicaHandle {
     }
     /// Gives the state machine a read at once, without asking other replicas, and drops its answer.
     fn read_applied(&mut self, _read: &[u8]) {}
-    /// Sends something to the client at once, not in the order of commands.
+    /// The [view](crate::StateMachine::view) of the state as far as this replica has applied it.
+    fn view(&self) -> Option<&dyn Any> {
+        None
+    }
+    /// Sends something to the client at once. That keeps the order of the answers only if all
+    /// earlier commands of the client are answered.
     fn say(&mut self, bytes: &[u8]);
     /// Whether this replica leads.
     fn leads(&self) -> bool;
@@ -112,6 +124,28 @@ pub trait ReplicaHandle {
     /// Unblocks another client. Returns whether it was blocked.
     fn unblock(&mut self, _client: u64, _why: Wake) -> bool {
         false
+    }
+}
+
+/// Why a replica does not serve a client.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Denial<'a> {
+    /// It serves no client, for this reason.
+    Unavailable(&'a str),
+    /// It has as many clients as it can.
+    TooManyClients,
+    /// The unfinished requests of all clients take too much memory, and this one has the most.
+    TooMuchInput,
+}
+
+impl fmt::Display for Denial<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Denial::Unavailable(why) => why,
+            Denial::TooManyClients => "max number of clients reached",
+            Denial::TooMuchInput => "the unfinished requests of all clients exceed 256 MB",
+        })
     }
 }
 

@@ -90,6 +90,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         if self.replica.has_failed() {
             return self.is_reporting_conflict();
         }
+        self.is_reclaiming = self.replica.reclaim();
         self.report_changes();
         !self.may_go() && !self.has_ended()
     }
@@ -179,12 +180,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             FromClient::Vouched => None,
             FromClient::Gone => {
                 if let Some(Connection::Client(_, flow)) = self.connections.all.remove(&client) {
-                    let Server { replica, outgoing, connections, now, .. } = self;
-                    outgoing.brake.release_session(flow.session, |command| {
-                        replica.submit(flow.session, command)
-                    });
-                    connections.sessions.leave(flow.session, replica, *now);
-                    self.stopwatch.abandon(flow.session as usize);
+                    self.release_client(flow);
                 }
                 self.outgoing.is_gone(client, self.now);
                 self.operations.is_gone(client);
@@ -235,7 +231,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         let is_braking = self.outgoing.brake.is_holding();
         let has_requests =
             has_room && !is_braking && self.embedded.as_ref().is_some_and(Sessions::have_more);
-        if self.outgoing.streams.more || has_requests {
+        if self.outgoing.streams.more || has_requests || self.is_reclaiming {
             return Duration::ZERO;
         }
         if let Some(patience) = self.operations.patience() {

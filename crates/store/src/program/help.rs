@@ -25,6 +25,7 @@ heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
        heardof-store --inspect FOLDER
        heardof-store --recover FOLDER [--with FOLDER].. --id NUMBER
                      --peers ADDRESS,.. --clients ADDRESS,..
+                     [--skip-command INDEX].. [--assume-unfinished NAME]..
        heardof-store --certify FOLDER --peers ADDRESS,.. --clients ADDRESS,..
                      [--days DAYS]";
 
@@ -43,6 +44,9 @@ start on: replicas with the wrong folders then wait, instead of serving an empty
 Every replica has the whole state in memory. With --storage a command is answered once it is on \
 the disks of a majority, and all replicas may stop at once. With --in-memory, a restarted replica \
 fetches the state from the others: at least half of all replicas must still have it.
+
+The data may take 2 GB. Beyond that, writes get the error OOM and deletions work. \
+`redis-cli config set maxmemory 8gb` at any replica changes the limit for all.
 
 SIGTERM and SIGINT stop a replica: it answers the commands it has accepted and hands over \
 leadership. SIGHUP makes a replica with --certificates read them again. Events are logged to \

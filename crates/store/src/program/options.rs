@@ -32,6 +32,7 @@ pub(crate) enum Task {
     Recover {
         folder: String,
         copies: Vec<String>,
+        skips: Skips,
         config: Config,
     },
     Inspect {
@@ -142,6 +143,8 @@ struct Offline {
     /// only read. Repeat the option for each folder
     #[arg(long, value_name = "FOLDER")]
     with: Vec<String>,
+    #[command(flatten)]
+    skips: Skips,
     /// Show the cluster, the replica and the slots in the folder of a stopped replica
     #[arg(long, value_name = "FOLDER")]
     inspect: Option<String>,
@@ -154,11 +157,24 @@ struct Offline {
     days: Option<u16>,
 }
 
+// What a recovery leaves out. A doc comment would replace the description of the program.
+#[derive(clap::Args, Debug)]
+pub(crate) struct Skips {
+    /// With --recover: leave out the command with this index, which no member can finish. The events
+    /// `command_hazardous`, `command_failed` and `hang` name it. Give the folders of all members
+    #[arg(long, value_name = "INDEX")]
+    pub skip_command: Vec<u64>,
+    /// With --skip-command: skip although no folder shows that the member with this name is stuck at
+    /// the command. If it has finished it, writes that it has acknowledged may be lost
+    #[arg(long, value_name = "NAME")]
+    pub assume_unfinished: Vec<String>,
+}
+
 impl Options {
     /// Parses the arguments after the program's name. The error may be the help or the version,
     /// which is no failure.
     ///
-    /// A repeated option other than `--with` replaces the earlier one,
+    /// A repeated option other than those of a recovery replaces the earlier one,
     /// a value may begin with a hyphen, and `--help`
     /// and `-h` win at any position.
     pub(crate) fn read(
@@ -233,6 +249,7 @@ impl Options {
             Some(folder) => Task::Recover {
                 config: Config { storage: Some((&folder).into()), ..config },
                 copies: self.offline.with,
+                skips: self.offline.skips,
                 folder,
             },
             None => Task::Serve {
@@ -262,6 +279,14 @@ impl Options {
         }
         if !offline.with.is_empty() && offline.recover.is_none() {
             return Err(Error::Combination { option: "--with", expected: "--recover with it" });
+        }
+        if !offline.skips.skip_command.is_empty() && offline.recover.is_none() {
+            let expected = "--recover with it";
+            return Err(Error::Combination { option: "--skip-command", expected });
+        }
+        if !offline.skips.assume_unfinished.is_empty() && offline.skips.skip_command.is_empty() {
+            let expected = "--skip-command with it";
+            return Err(Error::Combination { option: "--assume-unfinished", expected });
         }
         if offline.days.is_some() && offline.certify.is_none() {
             return Err(Error::Combination { option: "--days", expected: "--certify with it" });

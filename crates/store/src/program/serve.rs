@@ -38,7 +38,7 @@ pub(crate) fn serve(
         }
     };
     log(&start_event(&config, &listen));
-    let protocol = Resp(config.secret.clone());
+    let protocol = Resp::new(config.secret.clone());
     let mut builder = Builder::new(config)
         .start(start)
         .operators(operators)

@@ -1,10 +1,16 @@
 //! The state of a replica as text: the answers to `INFO`, and to `/metrics`, `/health` and
 //! `/ready`.
 
+use crate::Store;
 use heardof_log::ReplicaHandle;
 
 /// What clients look at to know which commands there are.
 pub(super) const VERSION: &str = "7.0.0";
+
+/// The state as far as this replica has applied it.
+pub(super) fn store_of(replica: &dyn ReplicaHandle) -> Option<&Store> {
+    replica.view()?.downcast_ref()
+}
 
 /// `INFO` up to the section on keys, which the store adds. Every replica takes writes, so each is a
 /// master.
@@ -18,10 +24,14 @@ pub(super) fn info(replica: &dyn ReplicaHandle) -> String {
         figures.connections,
         replica.waiting()
     );
-    text += &replica
-        .memory()
-        .map(|bytes| format!("# Memory\r\nused_memory:{bytes}\r\n"))
-        .unwrap_or_default();
+    text += "# Memory\r\n";
+    text.extend(replica.memory().map(|bytes| format!("used_memory:{bytes}\r\n")));
+    text.extend(store_of(replica).map(|store| {
+        let (used, limit) = (store.used_bytes(), store.limit_bytes());
+        format!(
+            "used_memory_dataset:{used}\r\nmaxmemory:{limit}\r\nmaxmemory_policy:noeviction\r\n"
+        )
+    }));
     text += "# Replication\r\nrole:master\r\nconnected_slaves:0\r\n# Heardof\r\n";
     let metrics = replica.metrics();
     text.extend(
@@ -40,12 +50,26 @@ pub(super) fn client_info(id: u64, name: &[u8], protocol: u8) -> String {
     )
 }
 
+/// The metrics that the store adds to those of the log.
+fn gauges(replica: &dyn ReplicaHandle) -> String {
+    let Some(store) = store_of(replica) else { return String::new() };
+    let gauges = [
+        ("data_bytes", store.used_bytes(), "The size of the data, as its limit counts it."),
+        ("data_limit_bytes", store.limit_bytes(), "The limit on the data; 0 if there is none."),
+    ];
+    let lines = gauges.map(|(name, value, help)| {
+        let name = format!("heardof_{name}");
+        format!("# HELP {name} {help}\n# TYPE {name} gauge\n{name} {value}\n")
+    });
+    lines.concat()
+}
+
 /// An answer in HTTP: figures as Prometheus reads them, and whether the replica is of use.
 pub(super) fn page(target: &[u8], replica: &dyn ReplicaHandle) -> String {
     let path = target.split(|byte| *byte == b'?').next().unwrap_or_default();
     let health = replica.health().cloned().unwrap_or_default();
     let (status, text) = match path {
-        b"/metrics" => ("200 OK", replica.metrics().to_string()),
+        b"/metrics" => ("200 OK", format!("{}{}", replica.metrics(), gauges(replica))),
         b"/health" => ("200 OK", "it runs\n".into()),
         b"/ready" if health.is_ready => ("200 OK", "it takes part\n".into()),
         b"/ready" => {

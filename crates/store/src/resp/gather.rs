@@ -11,16 +11,6 @@ pub(super) struct Gathered {
     missing: usize,
 }
 
-/// Omits the bytes: the request may be an `AUTH` or a `HELLO` with the password.
-impl std::fmt::Debug for Gathered {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Gathered")
-            .field("at", &self.at)
-            .field("missing", &self.missing)
-            .finish_non_exhaustive()
-    }
-}
-
 impl Gathered {
     /// With its beginning, that is no whole request.
     pub(super) fn begin(bytes: &[u8]) -> Result<Gathered, &'static str> {
@@ -54,6 +44,10 @@ impl Gathered {
         }
         self.bytes.truncate(self.at);
         Ok((self.at - before, true))
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.bytes.len()
     }
 
     pub(super) fn bytes(self) -> Vec<u8> {

@@ -1,26 +1,43 @@
 //! What is known of a connection: its transaction, what it watches and waits for, and which parts
 //! of a long command have gone.
 
-use super::figures::{VERSION, client_info, info};
+mod identity;
+
+use super::admission::{Admission, Reservations, Ticket, Verdict, Write};
+use super::figures::{info, store_of};
 use super::{
-    AGAIN, MAX_REQUEST, NEW, PART, Resp, SAYS, SEED, THREE, TOGETHER, UNTOUCHED, WAIT, WATCH_KEYS,
-    WRONG_PASSWORD, put_bulk, put_request,
+    AGAIN, MAX_REQUEST, NEW, PART, SAYS, SEED, THREE, TOGETHER, UNTOUCHED, WAIT, WATCH_KEYS,
+    put_bulk, put_request,
 };
-use crate::store::commands::{Command, CommandKind, Group, find, refusal};
+use crate::store::capacity::{parse_bytes, put_limit};
+use crate::store::commands::{Command, CommandKind, Group, Growth, find, refusal};
+use crate::store::forecast::{Basis, TOO_LARGE};
 use crate::store::parts::{HEAD, part};
 use heardof_log::{MAX_COMMAND, ReplicaHandle, Wait, Wake};
 use std::time::Duration;
 
+const OUT_OF_MEMORY: &str = "-OOM command not allowed when used memory > 'maxmemory'.";
+
+/// A transaction without effect, which takes a place in the log.
+const BARRIER: &[u8] = b"NT*1\r\n$4\r\nPING\r\n";
+/// With so many bytes of answers that are sent at once, a connection has had its turn.
+const MAX_SAID_BYTES: usize = 16 << 10;
+/// What a `WATCH`, or a key for which a client waits, takes besides its bytes.
+const ENTRY_BYTES: usize = 160;
+
 /// What a connection has said so far.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub struct Speaker {
     /// Requests since `MULTI`.
     together: Option<Together>,
     /// It has said the password.
     pub(super) known: bool,
+    /// How many bytes it has sent without the password.
+    pub(super) unauthenticated: usize,
     /// It speaks version 3.
     three: bool,
     watched: Vec<Watched>,
+    watched_bytes: usize,
     /// How often it has asked, and was answered.
     asked: u64,
     answered: u64,
@@ -28,14 +45,52 @@ pub struct Speaker {
     open: usize,
     /// What comes next has to wait until all are.
     holds: bool,
+    /// What its last command is for, if that is no request of the client. Nothing follows it.
+    errand: Option<Errand>,
+    /// Its last command was a barrier, which is answered.
+    is_current: bool,
+    /// How many bytes were sent at once in this turn.
+    said: usize,
     /// It has sent a [marked](NEW) command.
     has_marked: bool,
     name: Vec<u8>,
     /// A long request that has not come completely.
     pub(super) gathered: Option<super::Gathered>,
+    /// One that has, and waits for its turn.
+    pub(super) whole: Option<Vec<u8>>,
     /// A long command that has not gone completely.
     parts: Option<Parts>,
     waits: Option<Waits>,
+}
+
+/// Omits the requests, which may have the password.
+impl std::fmt::Debug for Speaker {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Speaker").field("open", &self.open).finish_non_exhaustive()
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Errand {
+    /// See [`admission`](super::admission).
+    Barrier(Ticket),
+    Setting,
+}
+
+/// What lasts while a connection is read once.
+pub(super) struct Turn {
+    /// How many more requests it may submit.
+    pub(super) room: usize,
+    admission: Admission,
+    is_current: bool,
+}
+
+/// What has become of a request.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Step {
+    Done,
+    /// It is to be offered again.
+    Later,
 }
 
 /// Keys that it watches.
@@ -55,6 +110,8 @@ struct Together {
     spoilt: bool,
     /// One of them needs random numbers.
     random: bool,
+    /// The greatest of its writes.
+    growth: Growth,
 }
 
 #[derive(Clone, Debug)]
@@ -141,7 +198,109 @@ impl Speaker {
     pub(super) fn is_busy(&mut self, replica: &mut dyn ReplicaHandle) -> bool {
         self.holds = false;
         self.send_parts(replica);
-        self.has_parts() || self.waits.is_some()
+        self.has_parts() || self.waits.is_some() || self.errand.is_some()
+    }
+
+    pub(super) fn begin_turn(&mut self, room: usize) -> Turn {
+        self.said = 0;
+        let is_current = room > 0 && std::mem::take(&mut self.is_current);
+        Turn { room, admission: Admission::default(), is_current }
+    }
+
+    pub(super) fn is_answered(&self) -> bool {
+        self.open == 0
+    }
+
+    pub(super) fn has_said_enough(&self) -> bool {
+        self.said > MAX_SAID_BYTES
+    }
+
+    pub(super) fn authenticate(&mut self, is_right: bool) {
+        self.known = is_right;
+        if is_right {
+            self.unauthenticated = 0;
+        }
+    }
+
+    /// The memory that its requests take until they are submitted.
+    pub(super) fn buffered_bytes(&self) -> usize {
+        let waits = |it: &Waits| 4 * it.command.len() + ENTRY_BYTES * it.keys.len();
+        self.gathered.as_ref().map_or(0, super::Gathered::len)
+            + self.whole.as_ref().map_or(0, Vec::len)
+            + self.together.as_ref().map_or(0, |together| together.requests.len())
+            + self.parts.as_ref().map_or(0, |parts| parts.command.len())
+            + self.waits.as_ref().map_or(0, waits)
+            + self.watched_bytes
+    }
+
+    /// Holds back or refuses a write for which the memory may not suffice. `None`: the request is to
+    /// be executed. It is the first `length` bytes of the pipeline.
+    #[inline]
+    pub(super) fn check_memory(
+        &mut self,
+        words: &[&[u8]],
+        (pipeline, length): (&[u8], usize),
+        turn: &mut Turn,
+        reservations: &mut Reservations,
+        replica: &mut dyn ReplicaHandle,
+    ) -> Option<Step> {
+        let name = words.first()?;
+        let is = |other: &str| name.eq_ignore_ascii_case(other.as_bytes());
+        let (write, growth) = match &self.together {
+            Some(together) if is("EXEC") && words.len() == 1 && !together.spoilt => {
+                (Write::Transaction(&together.requests), together.growth)
+            }
+            Some(_) => return None,
+            // What is asked most often is not looked for.
+            None if is("GET") => return None,
+            None if is("SET") && words.len() > 2 || is("INCR") && words.len() == 2 => {
+                if turn.admission.admits_at_once(length) {
+                    return None;
+                }
+                (Write::Request { length, pipeline }, Growth::Request)
+            }
+            None => {
+                let command = find(name).filter(|it| it.takes(words.len()) && !it.is_read())?;
+                (Write::Request { length, pipeline }, command.growth)
+            }
+        };
+        if growth == Growth::None {
+            return None;
+        }
+
+        let store = store_of(replica)?;
+        let basis = match self.open {
+            0 if turn.is_current => Basis::Current,
+            0 => Basis::Applied,
+            _ => Basis::Unknown,
+        };
+        let room = turn.room;
+        let error = match turn.admission.decide((store, basis), reservations, (write, growth), room)
+        {
+            Verdict::Admit => return None,
+            _ if store.is_renewal(words) => return None,
+            Verdict::Wait => {
+                self.errand = Some(Errand::Barrier(reservations.ticket()));
+                self.submit(BARRIER, replica);
+                return Some(Step::Later);
+            }
+            Verdict::OutOfMemory => OUT_OF_MEMORY,
+            Verdict::TooLarge => TOO_LARGE.trim_end(),
+        };
+
+        if self.together.is_some() {
+            self.end_transaction();
+            let why = &error[1..];
+            self.says(replica, &format!("-EXECABORT Transaction discarded because of: {why}"));
+        } else {
+            self.says(replica, error);
+        }
+        Some(Step::Done)
+    }
+
+    fn end_transaction(&mut self) -> (Option<Together>, Vec<Watched>) {
+        self.watched_bytes = 0;
+        (self.together.take(), std::mem::take(&mut self.watched))
     }
 
     /// Whether a request has to wait; `None`: the connection ends.
@@ -163,13 +322,22 @@ impl Speaker {
 
     /// An answer that needs no command, in its place among the others.
     pub(super) fn says(&mut self, replica: &mut dyn ReplicaHandle, answer: &str) {
-        self.submit(&[&[SAYS], answer.as_bytes(), b"\r\n"].concat(), replica);
+        self.reply(replica, &[answer.as_bytes(), b"\r\n"].concat());
     }
 
     fn says_bytes(&mut self, replica: &mut dyn ReplicaHandle, bytes: &[u8]) {
-        let mut answer = vec![SAYS];
+        let mut answer = vec![];
         put_bulk(&mut answer, bytes);
-        self.submit(&answer, replica);
+        self.reply(replica, &answer);
+    }
+
+    fn reply(&mut self, replica: &mut dyn ReplicaHandle, answer: &[u8]) {
+        if self.open == 0 {
+            self.said += answer.len();
+            replica.say(answer);
+        } else {
+            self.submit(&[&[SAYS], answer].concat(), replica);
+        }
     }
 
     pub(super) fn request(
@@ -192,13 +360,25 @@ impl Speaker {
             return self.says(replica, &refusal(words).unwrap_or_default());
         };
         if command.name == "INFO" {
-            // The store appends the section on keys, in the order of the commands.
             let text = info(replica);
+            if self.open == 0
+                && self.together.is_none()
+                && let Some(keys) = store_of(replica).map(|store| store.keyspace_section())
+            {
+                return self.says_bytes(replica, (text + &keys).as_bytes());
+            }
+
+            // The store appends the section on keys, in the order of the commands.
             let words = [b"INFO", text.as_bytes()];
             return self.execute_or_queue(command, &words, b"", replica);
         }
 
-        if command.group == Group::Connection {
+        if let Some(bytes) = new_limit(words).filter(|_| self.together.is_none()) {
+            let mut command = vec![NEW, TOGETHER];
+            put_limit(&mut command, bytes);
+            self.errand = Some(Errand::Setting);
+            self.submit(&command, replica);
+        } else if command.group == Group::Connection {
             self.of_connection(command.name, words, replica);
         } else {
             self.execute_or_queue(command, words, request, replica);
@@ -223,6 +403,9 @@ impl Speaker {
             Some(together) => {
                 put_request(&mut together.requests, words);
                 together.random |= command.kind == CommandKind::Random;
+                if !command.is_read() {
+                    together.growth = together.growth.max(command.growth);
+                }
                 self.says(replica, "+QUEUED");
             }
         }
@@ -277,7 +460,7 @@ impl Speaker {
             ("EXEC", true) => self.exec(replica),
             ("DISCARD", false) => self.says(replica, "-ERR DISCARD without MULTI"),
             ("DISCARD", true) => {
-                (self.together, self.watched) = (None, vec![]);
+                self.end_transaction();
                 self.says(replica, "+OK");
             }
             ("WATCH", true) => self.says(replica, "-ERR WATCH inside MULTI is not allowed"),
@@ -286,24 +469,23 @@ impl Speaker {
                 put_request(&mut keys, &words[1..]);
                 self.asked += 1;
                 self.submit(&[&[WATCH_KEYS], &keys[..]].concat(), replica);
+                self.watched_bytes += ENTRY_BYTES + keys.len();
                 self.watched.push(Watched { question: self.asked, digest: None, keys });
             }
             ("UNWATCH", false) => {
-                self.watched.clear();
+                self.end_transaction();
                 self.says(replica, "+OK");
             }
             ("RESET", _) => {
-                (self.together, self.watched, self.three, self.known) =
-                    (None, vec![], false, false);
+                self.end_transaction();
+                (self.three, self.known) = (false, false);
                 self.name.clear();
                 self.says(replica, "+RESET");
             }
             ("UNWATCH", true) => {
                 // It would come too late to change anything.
-                if let Some(together) = &mut self.together {
-                    put_request(&mut together.requests, &[b"ECHO", b"OK"]);
-                }
-                self.says(replica, "+QUEUED");
+                let echo = find(b"ECHO").expect("it is a command");
+                self.execute_or_queue(echo, &[b"ECHO", b"OK"], b"", replica);
             }
             (_, true) => {
                 if let Some(together) = &mut self.together {
@@ -317,8 +499,8 @@ impl Speaker {
 
     /// Has what came since `MULTI` done.
     fn exec(&mut self, replica: &mut dyn ReplicaHandle) {
-        let (together, watched) =
-            (self.together.take().unwrap_or_default(), std::mem::take(&mut self.watched));
+        let (together, watched) = self.end_transaction();
+        let together = together.unwrap_or_default();
         if together.spoilt {
             return self
                 .says(replica, "-EXECABORT Transaction discarded because of previous errors.");
@@ -335,8 +517,24 @@ impl Speaker {
     }
 
     #[inline]
-    pub(super) fn answer(&mut self, answer: &[u8], out: &mut Vec<u8>) {
+    pub(super) fn answer(
+        &mut self,
+        answer: &[u8],
+        out: &mut Vec<u8>,
+        reservations: &mut Reservations,
+    ) {
         self.open = self.open.saturating_sub(1);
+        if self.open == 0
+            && let Some(errand) = self.errand.take()
+        {
+            return match errand {
+                Errand::Barrier(ticket) => {
+                    reservations.settle(ticket);
+                    self.is_current = true;
+                }
+                Errand::Setting => out.extend_from_slice(b"+OK\r\n"),
+            };
+        }
         match answer {
             [PART] => {}
             [WAIT] => {
@@ -346,9 +544,10 @@ impl Speaker {
             }
             [WATCH_KEYS, digest @ ..] => {
                 self.answered += 1;
-                let watched =
-                    self.watched.iter_mut().find(|watched| watched.question == self.answered);
-                watched.into_iter().for_each(|watched| watched.digest = digest.try_into().ok());
+                if let Ok(at) = self.watched.binary_search_by_key(&self.answered, |it| it.question)
+                {
+                    self.watched[at].digest = digest.try_into().ok();
+                }
                 out.extend_from_slice(b"+OK\r\n");
             }
             _ => {
@@ -366,7 +565,7 @@ impl Speaker {
                 names: waits.keys.iter().map(Vec::as_slice).collect(),
                 time: waits.time,
             }),
-            _ => (self.holds && self.open > 0).then(Wait::default),
+            _ => ((self.holds || self.errand.is_some()) && self.open > 0).then(Wait::default),
         }
     }
 
@@ -388,125 +587,13 @@ impl Speaker {
             }
         }
     }
+}
 
-    /// `HELLO version AUTH user password SETNAME name`, all of it optional.
-    pub(super) fn hello(
-        &mut self,
-        options: &[&[u8]],
-        protocol: &Resp,
-        replica: &mut dyn ReplicaHandle,
-    ) {
-        let (version, mut rest) = options
-            .split_first()
-            .map_or((if self.three { &b"3"[..] } else { b"2" }, options), |(v, rest)| (*v, rest));
-        if !matches!(version, b"2" | b"3") {
-            return self.says(replica, "-NOPROTO unsupported protocol version");
-        }
-        let mut name = None;
-        while let Some((word, more)) = rest.split_first() {
-            rest = match more {
-                [user, said, more @ ..] if word.eq_ignore_ascii_case(b"AUTH") => {
-                    self.known = protocol.is_right(Some(user), said);
-                    if !self.known {
-                        return self.says(replica, WRONG_PASSWORD);
-                    }
-                    more
-                }
-                [said, more @ ..] if word.eq_ignore_ascii_case(b"SETNAME") => {
-                    name = Some(said.to_vec());
-                    more
-                }
-                _ => return self.says(replica, "-ERR syntax error in HELLO"),
-            };
-        }
-        if !protocol.0.is_empty() && !self.known {
-            return self.says(
-                replica,
-                "-NOAUTH HELLO must say AUTH with the user's name and the password",
-            );
-        }
-        self.name = name.unwrap_or_else(|| std::mem::take(&mut self.name));
-        self.three = version == b"3";
-        let mut text = if self.three { b"%7\r\n".to_vec() } else { b"*14\r\n".to_vec() };
-        for (name, value) in
-            [("server", "redis"), ("version", VERSION), ("mode", "standalone"), ("role", "master")]
-        {
-            put_bulk(&mut text, name.as_bytes());
-            put_bulk(&mut text, value.as_bytes());
-        }
-        text.extend_from_slice(
-            format!("$5\r\nproto\r\n:{}\r\n", if self.three { 3 } else { 2 }).as_bytes(),
-        );
-        text.extend_from_slice(
-            format!("$2\r\nid\r\n:{}\r\n$7\r\nmodules\r\n*0", replica.client()).as_bytes(),
-        );
-        self.says(replica, &String::from_utf8_lossy(&text));
-    }
-
-    /// `CLIENT`: what has no effect here is refused.
-    fn client(&mut self, words: &[&[u8]], replica: &mut dyn ReplicaHandle) {
-        let word = |at: usize| {
-            words
-                .get(at)
-                .map(|word| String::from_utf8_lossy(word).to_ascii_uppercase())
-                .unwrap_or_default()
-        };
-        let number = words.get(1).and_then(|id| std::str::from_utf8(id).ok()?.parse::<u64>().ok());
-        match (&*word(0), &*word(1), words.len()) {
-            ("ID", _, 1) => {
-                let id = replica.client();
-                self.says(replica, &format!(":{id}"));
-            }
-            ("INFO", _, 1) => {
-                let text =
-                    client_info(replica.client(), &self.name, if self.three { 3 } else { 2 });
-                self.says_bytes(replica, text.as_bytes());
-            }
-            ("GETNAME", _, 1) if self.name.is_empty() => {
-                self.says(replica, if self.three { "_" } else { "$-1" })
-            }
-            ("GETNAME", _, 1) => {
-                let name = self.name.clone();
-                self.says_bytes(replica, &name);
-            }
-            ("SETNAME", _, 2) if words[1].iter().all(u8::is_ascii_graphic) => {
-                self.name = words[1].to_vec();
-                self.says(replica, "+OK");
-            }
-            ("SETNAME", _, 2) => self.says(
-                replica,
-                "-ERR Client names cannot contain spaces, newlines or special characters.",
-            ),
-            // SETINFO only describes the client; nothing is ever evicted or tracked; and replies
-            // are always on.
-            ("SETINFO", _, 3)
-            | ("NO-EVICT", "ON" | "OFF", 2)
-            | ("TRACKING", "OFF", 2)
-            | ("REPLY", "ON", 2) => self.says(replica, "+OK"),
-            ("TRACKING", ..) => self.says(
-                replica,
-                "-ERR CLIENT TRACKING: the store does not tell clients which keys have changed",
-            ),
-            ("UNBLOCK", _, 2 | 3) => match (number, &*word(2)) {
-                (Some(client), how @ ("" | "TIMEOUT" | "ERROR")) => {
-                    let was = replica
-                        .unblock(client, if how == "ERROR" { Wake::Refused } else { Wake::Over });
-                    self.says(replica, if was { ":1" } else { ":0" });
-                }
-                (None, _) => self.says(replica, "-ERR value is not an integer or out of range"),
-                _ => self.says(replica, "-ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR"),
-            },
-            (name, ..) => {
-                let name: String =
-                    name.chars().filter(|character| !character.is_control()).take(64).collect();
-                self.says(
-                    replica,
-                    &format!(
-                        "-ERR unknown subcommand, or a wrong number of arguments, for 'client \
-                         {name}'"
-                    ),
-                );
-            }
-        }
-    }
+/// The bytes of `CONFIG SET maxmemory`.
+fn new_limit(words: &[&[u8]]) -> Option<usize> {
+    let [command @ .., bytes] = words else { return None };
+    let expected: [&[u8]; 3] = [b"CONFIG", b"SET", b"maxmemory"];
+    let is_equal = |(word, expected): (&&[u8], &[u8])| word.eq_ignore_ascii_case(expected);
+    (command.len() == 3 && command.iter().zip(expected).all(is_equal))
+        .then(|| parse_bytes(bytes))?
 }

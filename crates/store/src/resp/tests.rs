@@ -6,18 +6,23 @@ use heardof_log::Figures;
 /// What a connection has executed, and was told at once.
 #[derive(Default)]
 struct Heard {
+    /// What is said at once begins with `!`, as it would in the log.
     commands: Vec<String>,
+    submitted: usize,
     said: String,
     longest: usize,
 }
 
 impl ReplicaHandle for Heard {
     fn submit(&mut self, command: &[u8]) {
+        self.submitted += 1;
         self.longest = self.longest.max(command.len());
         self.commands.push(String::from_utf8_lossy(command).replace("\r\n", " "));
     }
     fn say(&mut self, bytes: &[u8]) {
-        self.said += &String::from_utf8_lossy(bytes);
+        let text = String::from_utf8_lossy(bytes);
+        self.commands.push(format!("!{}", text.replace("\r\n", " ")));
+        self.said += &text;
     }
     fn leads(&self) -> bool {
         true
@@ -36,7 +41,8 @@ fn heard(text: &str) -> (Heard, Option<usize>) {
 
 fn heard_with(password: &str, text: &str) -> (Heard, Option<usize>) {
     let mut heard = Heard::default();
-    let used = Resp(password.into()).hear(&mut Speaker::default(), text.as_bytes(), &mut heard);
+    let used =
+        Resp::new(password.into()).hear(&mut Speaker::default(), text.as_bytes(), &mut heard);
     (heard, used)
 }
 
@@ -66,10 +72,7 @@ fn requests_are_commands() {
 fn says(speaker: &mut Speaker, text: &str, answer: &str) -> (Heard, Option<usize>, String) {
     let (mut heard, mut out) = (Heard::default(), vec![]);
     let used = Resp::default().hear(speaker, text.as_bytes(), &mut heard);
-    heard
-        .commands
-        .iter()
-        .for_each(|_| Resp::default().answer(speaker, answer.as_bytes(), &mut out));
+    (0..heard.submitted).for_each(|_| Resp::default().answer(speaker, answer.as_bytes(), &mut out));
     (heard, used, String::from_utf8_lossy(&out).into_owned())
 }
 
@@ -149,7 +152,7 @@ fn who_quits_is_answered_first() {
     let (heard, used, _) = says(&mut speaker, "GET k\r\nQUIT\r\nGET k\r\n", "$-1\r\n");
     assert_eq!((heard.commands.len(), used), (1, Some(7)));
     let (heard, used, _) = says(&mut speaker, "QUIT\r\nGET k\r\n", "");
-    assert_eq!((heard.commands.len(), &*heard.said, used), (0, "+OK\r\n", None));
+    assert_eq!((heard.submitted, &*heard.said, used), (0, "+OK\r\n", None));
 }
 
 #[test]
@@ -193,7 +196,7 @@ fn a_client_waits_until_there_is_something() {
         let (mut heard, mut out) = (Heard::default(), vec![]);
         speaker.wake(Wake::Ready, &mut heard);
         assert!(heard.commands[0].starts_with("AN*4"));
-        speaker.answer(answer.as_bytes(), &mut out);
+        Resp::default().answer(&mut speaker, answer.as_bytes(), &mut out);
         assert_eq!((speaker.waits().is_some(), out.is_empty()), (waits, waits));
     }
     for (why, expected) in [
@@ -233,6 +236,19 @@ fn nothing_is_done_before_the_password_is_said() {
     );
     let (heard, _) = heard_with("sesame", "AUTH default sesame\r\nGET k\r\n");
     assert_eq!(heard.commands, ["!+OK ", "*2 $3 GET $1 k "]);
+}
+
+#[test]
+fn little_may_precede_the_password() {
+    let long = format!("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$60000000\r\n{}", "x".repeat(20_000));
+    for (text, is_closed) in [
+        (long.clone(), true),
+        (format!("ECHO {}\r\n", "x".repeat(1000)).repeat(20), true),
+        (format!("AUTH sesame\r\n{long}"), false),
+    ] {
+        let (heard, used) = heard_with("sesame", &text);
+        assert_eq!((used.is_none(), heard.submitted), (is_closed, 0), "{text:.20}");
+    }
 }
 
 #[test]
@@ -295,8 +311,9 @@ fn the_first_write_is_marked_and_so_is_each_command_that_has_changed() {
 
 #[test]
 fn debug_output_hides_the_password() {
-    let (mut protocol, mut speaker) = (Resp("sesame".into()), Speaker::default());
+    let (mut protocol, mut speaker) = (Resp::new("sesame".into()), Speaker::default());
     // The connection buffers this request, because it is long and incomplete.
+    speaker.authenticate(true);
     let words =
         "*7 $5 HELLO $1 3 $4 AUTH $7 default $6 sesame $7 SETNAME $9000000 ".replace(' ', "\r\n");
     protocol.hear(&mut speaker, (words + &"n".repeat(LONGEST)).as_bytes(), &mut Heard::default());

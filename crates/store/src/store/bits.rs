@@ -2,7 +2,7 @@
 
 use super::numbers::{integer, is, range};
 use super::reply::Reply;
-use super::{Answer, Bytes, LONGEST, SYNTAX, Store, held, look};
+use super::{Answer, Bytes, Held, LONGEST, SYNTAX, Store, held, look};
 
 const NO_OFFSET: &str = "-ERR bit offset is not an integer or out of range\r\n";
 const NO_TYPE: &str = "-ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is \
@@ -61,10 +61,10 @@ impl Store {
                     b"1" => true,
                     _ => return Err("-ERR bit is not an integer or out of range\r\n"),
                 };
-                let held = held!(self, key, Text);
-                out.flag(bit(held, at));
-                set(held, at, 1, new.into());
-                self.changed(key);
+                let mut held = held!(self, key, Text);
+                out.flag(bit(&held, at));
+                set(&mut held, at, 1, new.into());
+                self.watched.forget(key);
             }
             ("GETBIT", [key, at]) => {
                 let at = offset(at)?;
@@ -136,7 +136,8 @@ impl Store {
         out.count(length);
         self.remove(to);
         if length > 0 {
-            self.put(to, &combined);
+            self.insert(to, Held::Text(combined));
+            self.watched.forget(to);
         }
         Ok(())
     }
@@ -159,23 +160,36 @@ impl Store {
                 out.number(field.of(look!(self, key, Text).map_or(&[], Vec::as_slice)) as i64);
                 continue;
             }
-            let held = held!(self, key, Text);
-            let old = field.of(held);
+            let mut held = held!(self, key, Text);
+            let old = field.of(&held);
             let new = field.fitting(if field.does == Does::Set {
                 field.number.into()
             } else {
                 old + i128::from(field.number)
             });
             // The text is as long as if it were written in any case.
-            set(held, field.at, field.width, new.unwrap_or(old) as u64);
+            set(&mut held, field.at, field.width, new.unwrap_or(old) as u64);
             match new {
                 None => out.nothing(),
                 Some(new) => out.number(if field.does == Does::Set { old } else { new } as i64),
             }
-            self.changed(key);
+            self.watched.forget(key);
         }
         Ok(())
     }
+}
+
+/// How long a string is at least after `SETBIT` or `BITFIELD` with these words behind the key.
+pub(super) fn written_length(name: &str, words: &[&[u8]]) -> usize {
+    let end = match (name, words) {
+        ("SETBIT", [at, b"0" | b"1"]) => offset(at).ok().map(|at| at + 1),
+        ("SETBIT", _) => None,
+        _ => {
+            let fields = Field::read(words).unwrap_or_default().into_iter();
+            fields.filter(|field| field.does != Does::Get).map(|field| field.at + field.width).max()
+        }
+    };
+    end.unwrap_or(0).div_ceil(8)
 }
 
 /// Where the first such bit is.

@@ -42,15 +42,27 @@ struct Sources<'a> {
 
 impl Sources<'_> {
     /// Members of a source with their scores.
-    fn visit(&self, source: usize, mut visit: impl FnMut(&[u8], f64)) {
+    fn members(&self, source: usize) -> Box<dyn Iterator<Item = (&[u8], f64)> + '_> {
         let weight = self.weights[source];
         match self.held[source] {
-            Some(Held::Sorted(held)) => {
-                held.scores.iter().for_each(|(member, score)| visit(member, number(score * weight)))
-            }
-            Some(Held::Set(held)) => held.names().for_each(|member| visit(member, weight)),
-            _ => {}
+            Some(Held::Sorted(held)) => Box::new(
+                held.scores.iter().map(move |(member, score)| (member, number(score * weight))),
+            ),
+            Some(Held::Set(held)) => Box::new(held.names().map(move |member| (member, weight))),
+            _ => Box::new(std::iter::empty()),
         }
+    }
+
+    /// The members of all sources with their scores. Only the smallest source is traversed.
+    fn common(&self) -> impl Iterator<Item = (&[u8], f64)> {
+        let smallest = (0..self.held.len()).min_by_key(|source| self.length(*source));
+        smallest.into_iter().flat_map(|source| self.members(source)).filter_map(|(member, _)| {
+            let mut scores = (0..self.held.len()).map(|source| self.score(source, member));
+            let first = scores.next()??;
+            let score =
+                scores.try_fold(first, |sum, score| Some(self.aggregate.of(sum, score?)))?;
+            Some((member, score))
+        })
     }
 
     fn score(&self, source: usize, member: &[u8]) -> Option<f64> {
@@ -71,41 +83,24 @@ impl Sources<'_> {
         }
     }
 
-    fn combined(&self, name: &str, most: usize) -> Sorted {
+    fn combined(&self, name: &str) -> Sorted {
         let mut sorted = Sorted::default();
-        let all = 0..self.held.len();
         if name.starts_with("ZI") {
-            // The shortest is looked through.
-            let Some(shortest) = all.clone().min_by_key(|source| self.length(*source)) else {
-                return sorted;
-            };
-            self.visit(shortest, |member, _| {
-                let scores = all
-                    .clone()
-                    .map(|source| self.score(source, member))
-                    .collect::<Option<Vec<_>>>();
-                if let Some(score) = scores
-                    .filter(|_| sorted.ranked.len() < most)
-                    .and_then(|scores| scores.into_iter().reduce(|a, b| self.aggregate.of(a, b)))
-                {
-                    sorted.put(member, score);
-                }
-            });
+            self.common().for_each(|(member, score)| _ = sorted.put(member, score));
         } else if name.starts_with("ZU") {
-            let mut scores: super::Table<f64> = Default::default();
-            for source in all {
-                self.visit(source, |member, score| match scores.get_mut(member) {
+            for (member, score) in (0..self.held.len()).flat_map(|source| self.members(source)) {
+                match sorted.scores.get_mut(member) {
                     Some(before) => *before = self.aggregate.of(*before, score),
-                    None => _ = scores.insert(member, score),
-                });
+                    None => _ = sorted.scores.insert(member, score),
+                }
             }
-            scores.iter().for_each(|(member, score)| _ = sorted.put(member, *score));
+            sorted.scores.iter().for_each(|(member, score)| sorted.ranked.insert(*score, member));
         } else {
-            self.visit(0, |member, score| {
+            for (member, score) in self.members(0) {
                 if (1..self.held.len()).all(|source| self.score(source, member).is_none()) {
                     sorted.put(member, score);
                 }
-            });
+            }
         }
         sorted
     }
@@ -124,11 +119,11 @@ impl Store {
             numbered(words, "-ERR at least 1 input key is needed for '@' command\r\n")?;
         if name == "ZINTERCARD" {
             let most = limit(options)?;
-            out.count(self.sources(name, keys, &[])?.combined(name, most).ranked.len());
+            out.count(self.sources(name, keys, &[])?.common().take(most).count());
             return Ok(());
         }
         let sources = self.sources(name, keys, options)?;
-        let (sorted, scores) = (sources.combined(name, usize::MAX), sources.scores);
+        let (sorted, scores) = (sources.combined(name), sources.scores);
         match to {
             Some(to) => self.put_sorted(to, sorted, out),
             None => {

@@ -41,6 +41,20 @@ impl CommandKind {
     }
 }
 
+/// What bounds the memory that a command needs. The [forecast](super::forecast) has the amounts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub(crate) enum Growth {
+    /// It adds at most a deadline, so a full store executes it.
+    #[default]
+    None,
+    /// The length of the request.
+    Request,
+    /// A size that the request states, such as an offset.
+    Stated,
+    /// The values that it copies or combines.
+    Sources,
+}
+
 /// A command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Command {
@@ -49,9 +63,15 @@ pub(crate) struct Command {
     pub(crate) words: i8,
     pub(crate) group: Group,
     pub(crate) kind: CommandKind,
+    pub(crate) growth: Growth,
 }
 
 impl Command {
+    /// Whether it changes nothing, whatever the state.
+    pub(crate) fn is_read(&self) -> bool {
+        self.kind == CommandKind::Reads || self.kind == CommandKind::Random && self.name != "SPOP"
+    }
+
     pub(crate) fn takes(&self, words: usize) -> bool {
         if self.words < 0 {
             words >= usize::from(self.words.unsigned_abs())
@@ -109,8 +129,8 @@ pub(crate) fn refusal(words: &[&[u8]]) -> Option<String> {
 }
 
 macro_rules! commands {
-    ($($group:ident $kind:ident: $($name:literal $words:literal),+;)+) => {
-        &[$($(Command { name: $name, words: $words, group: Group::$group, kind: CommandKind::$kind }),+),+]
+    ($($group:ident $kind:ident $growth:ident: $($name:literal $words:literal),+;)+) => {
+        &[$($(Command { name: $name, words: $words, group: Group::$group, kind: CommandKind::$kind, growth: Growth::$growth }),+),+]
     };
 }
 
@@ -141,43 +161,61 @@ const fn sorted<const N: usize>(all: &[Command]) -> [Command; N] {
 }
 
 const BY_GROUP: &[Command] = commands! {
-    Strings Reads: "GET" 2, "MGET" -2, "STRLEN" 2, "GETRANGE" 4, "SUBSTR" 4, "LCS" -3;
-    Strings Writes: "SET" -3, "SETEX" 4, "PSETEX" 4, "SETNX" 3, "GETSET" 3, "GETDEL" 2, "GETEX" -2, "MSET" -3, "MSETNX" -3, "INCR" 2,
-        "DECR" 2, "INCRBY" 3, "DECRBY" 3, "APPEND" 3, "SETRANGE" 4;
-    Strings Changed: "INCRBYFLOAT" 3;
-    Bits Reads: "GETBIT" 3, "BITCOUNT" -2, "BITPOS" -3, "BITFIELD_RO" -2;
-    Bits New: "SETBIT" 4, "BITOP" -4, "BITFIELD" -2;
-    Keys Reads: "EXISTS" -2, "TOUCH" -2, "TYPE" 2, "TTL" 2, "PTTL" 2, "EXPIRETIME" 2, "PEXPIRETIME" 2, "DBSIZE" 1, "KEYS" 2, "SCAN" -2,
-        "MEMORY" -2, "OBJECT" -2, "SORT_RO" -2, "DUMP" 2;
-    Keys Random: "RANDOMKEY" 1;
-    Keys Writes: "PERSIST" 2, "DEL" -2, "UNLINK" -2, "RENAME" 3, "RENAMENX" 3, "FLUSHALL" -1, "FLUSHDB" -1;
-    Keys Changed: "EXPIRE" -3, "PEXPIRE" -3, "EXPIREAT" -3, "PEXPIREAT" -3;
-    Keys New: "COPY" -3, "SORT" -2, "RESTORE" -4;
-    Hashes Reads: "HGET" 3, "HMGET" -3, "HLEN" 2, "HEXISTS" 3, "HSTRLEN" 3, "HGETALL" 2, "HKEYS" 2, "HVALS" 2, "HSCAN" -3;
-    Hashes Random: "HRANDFIELD" -2;
-    Hashes Writes: "HSET" -4, "HMSET" -4, "HSETNX" 4, "HDEL" -3, "HINCRBY" 4;
-    Hashes Changed: "HINCRBYFLOAT" 4;
-    Lists Reads: "LLEN" 2, "LINDEX" 3, "LRANGE" 4, "LPOS" -3;
-    Lists Writes: "LPUSH" -3, "RPUSH" -3, "LPUSHX" -3, "RPUSHX" -3, "LPOP" -2, "RPOP" -2, "LSET" 4, "LTRIM" 4, "LREM" 4, "LINSERT" 5,
+    Strings Reads None: "GET" 2, "MGET" -2, "STRLEN" 2, "GETRANGE" 4, "SUBSTR" 4, "LCS" -3;
+    Strings Writes None: "GETDEL" 2, "GETEX" -2;
+    Strings Writes Request: "SET" -3, "SETEX" 4, "PSETEX" 4, "SETNX" 3, "GETSET" 3, "MSET" -3,
+        "MSETNX" -3, "INCR" 2, "DECR" 2, "INCRBY" 3, "DECRBY" 3, "APPEND" 3;
+    Strings Writes Stated: "SETRANGE" 4;
+    Strings Changed Request: "INCRBYFLOAT" 3;
+    Bits Reads None: "GETBIT" 3, "BITCOUNT" -2, "BITPOS" -3, "BITFIELD_RO" -2;
+    Bits New Stated: "SETBIT" 4, "BITFIELD" -2;
+    Bits New Sources: "BITOP" -4;
+    Keys Reads None: "EXISTS" -2, "TOUCH" -2, "TYPE" 2, "TTL" 2, "PTTL" 2, "EXPIRETIME" 2,
+        "PEXPIRETIME" 2, "DBSIZE" 1, "KEYS" 2, "SCAN" -2, "MEMORY" -2, "OBJECT" -2, "DUMP" 2;
+    Keys Reads Sources: "SORT_RO" -2;
+    Keys Random None: "RANDOMKEY" 1;
+    Keys Writes None: "PERSIST" 2, "DEL" -2, "UNLINK" -2, "FLUSHALL" -1, "FLUSHDB" -1;
+    Keys Writes Request: "RENAME" 3, "RENAMENX" 3;
+    Keys Changed None: "EXPIRE" -3, "PEXPIRE" -3, "EXPIREAT" -3, "PEXPIREAT" -3;
+    Keys New Stated: "RESTORE" -4;
+    Keys New Sources: "COPY" -3, "SORT" -2;
+    Hashes Reads None: "HGET" 3, "HMGET" -3, "HLEN" 2, "HEXISTS" 3, "HSTRLEN" 3, "HGETALL" 2,
+        "HKEYS" 2, "HVALS" 2, "HSCAN" -3;
+    Hashes Random None: "HRANDFIELD" -2;
+    Hashes Writes None: "HDEL" -3;
+    Hashes Writes Request: "HSET" -4, "HMSET" -4, "HSETNX" 4, "HINCRBY" 4;
+    Hashes Changed Request: "HINCRBYFLOAT" 4;
+    Lists Reads None: "LLEN" 2, "LINDEX" 3, "LRANGE" 4, "LPOS" -3;
+    Lists Writes None: "LPOP" -2, "RPOP" -2, "LTRIM" 4, "LREM" 4;
+    Lists Writes Request: "LPUSH" -3, "RPUSH" -3, "LPUSHX" -3, "RPUSHX" -3, "LSET" 4, "LINSERT" 5,
         "RPOPLPUSH" 3, "LMOVE" 5;
-    Lists New: "LMPOP" -4;
-    Lists Waits: "BLPOP" -3, "BRPOP" -3, "BRPOPLPUSH" 4, "BLMOVE" 6, "BLMPOP" -5;
-    Sets Reads: "SCARD" 2, "SISMEMBER" 3, "SMISMEMBER" -3, "SMEMBERS" 2, "SINTER" -2, "SUNION" -2, "SDIFF" -2, "SINTERCARD" -3,
+    Lists New None: "LMPOP" -4;
+    Lists Waits None: "BLPOP" -3, "BRPOP" -3, "BLMPOP" -5;
+    Lists Waits Request: "BRPOPLPUSH" 4, "BLMOVE" 6;
+    Sets Reads None: "SCARD" 2, "SISMEMBER" 3, "SMISMEMBER" -3, "SMEMBERS" 2, "SINTERCARD" -3,
         "SSCAN" -3;
-    Sets Random: "SPOP" -2, "SRANDMEMBER" -2;
-    Sets Writes: "SADD" -3, "SREM" -3, "SMOVE" 4, "SINTERSTORE" -3, "SUNIONSTORE" -3, "SDIFFSTORE" -3;
-    Sorted Reads: "ZCARD" 2, "ZSCORE" 3, "ZMSCORE" -3, "ZCOUNT" 4, "ZLEXCOUNT" 4, "ZRANK" 3, "ZREVRANK" 3, "ZRANGE" -4, "ZREVRANGE" -4,
-        "ZRANGEBYSCORE" -4, "ZREVRANGEBYSCORE" -4, "ZRANGEBYLEX" -4, "ZREVRANGEBYLEX" -4, "ZUNION" -3, "ZINTER" -3, "ZDIFF" -3,
-        "ZINTERCARD" -3, "ZSCAN" -3;
-    Sorted Random: "ZRANDMEMBER" -2;
-    Sorted New: "ZADD" -4, "ZINCRBY" 4, "ZREM" -3, "ZREMRANGEBYRANK" 4, "ZREMRANGEBYSCORE" 4, "ZREMRANGEBYLEX" 4, "ZRANGESTORE" -5,
-        "ZUNIONSTORE" -4, "ZINTERSTORE" -4, "ZDIFFSTORE" -4, "ZPOPMIN" -2, "ZPOPMAX" -2, "ZMPOP" -4;
-    Sorted Waits: "BZPOPMIN" -3, "BZPOPMAX" -3, "BZMPOP" -5;
-    Locks Writes: "LEASE" 3, "LOCK" 3, "UNLOCK" 3, "END" 2;
-    Locks Reads: "OWNER" 2;
-    Server Reads: "PING" -1, "ECHO" 2, "TIME" 1, "SELECT" 2, "CONFIG" -2, "COMMAND" -1, "DEBUG" -2;
-    Connection Reads: "AUTH" -2, "HELLO" -1, "QUIT" -1, "RESET" 1, "CLIENT" -2, "INFO" -1, "MULTI" 1, "EXEC" 1, "DISCARD" 1, "WATCH" -2,
-        "UNWATCH" 1;
+    Sets Reads Sources: "SINTER" -2, "SUNION" -2, "SDIFF" -2;
+    Sets Random None: "SPOP" -2, "SRANDMEMBER" -2;
+    Sets Writes None: "SREM" -3;
+    Sets Writes Request: "SADD" -3, "SMOVE" 4;
+    Sets Writes Sources: "SINTERSTORE" -3, "SUNIONSTORE" -3, "SDIFFSTORE" -3;
+    Sorted Reads None: "ZCARD" 2, "ZSCORE" 3, "ZMSCORE" -3, "ZCOUNT" 4, "ZLEXCOUNT" 4, "ZRANK" 3,
+        "ZREVRANK" 3, "ZRANGE" -4, "ZREVRANGE" -4, "ZRANGEBYSCORE" -4, "ZREVRANGEBYSCORE" -4,
+        "ZRANGEBYLEX" -4, "ZREVRANGEBYLEX" -4, "ZINTERCARD" -3, "ZSCAN" -3;
+    Sorted Reads Sources: "ZUNION" -3, "ZINTER" -3, "ZDIFF" -3;
+    Sorted Random None: "ZRANDMEMBER" -2;
+    Sorted New None: "ZREM" -3, "ZREMRANGEBYRANK" 4, "ZREMRANGEBYSCORE" 4, "ZREMRANGEBYLEX" 4,
+        "ZPOPMIN" -2, "ZPOPMAX" -2, "ZMPOP" -4;
+    Sorted New Request: "ZADD" -4, "ZINCRBY" 4;
+    Sorted New Sources: "ZRANGESTORE" -5, "ZUNIONSTORE" -4, "ZINTERSTORE" -4, "ZDIFFSTORE" -4;
+    Sorted Waits None: "BZPOPMIN" -3, "BZPOPMAX" -3, "BZMPOP" -5;
+    Locks Writes None: "UNLOCK" 3, "END" 2;
+    Locks Writes Request: "LEASE" 3, "LOCK" 3;
+    Locks Reads None: "OWNER" 2;
+    Server Reads None: "PING" -1, "ECHO" 2, "TIME" 1, "SELECT" 2, "CONFIG" -2, "COMMAND" -1,
+        "DEBUG" -2;
+    Connection Reads None: "AUTH" -2, "HELLO" -1, "QUIT" -1, "RESET" 1, "CLIENT" -2, "INFO" -1,
+        "MULTI" 1, "EXEC" 1, "DISCARD" 1, "WATCH" -2, "UNWATCH" 1;
 };
 
 /// In the order of their names.

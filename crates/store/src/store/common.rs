@@ -10,19 +10,29 @@ const MOST: usize = 1 << 26;
 /// Where a part of both texts is: its first and last characters in each.
 type Match = [(usize, usize); 2];
 
-/// The subsequence, and the parts it is made of, from the end.
-fn longest(a: &[u8], b: &[u8]) -> (Vec<u8>, Vec<Match>) {
-    let width = b.len() + 1;
-    let mut lengths = vec![0_u32; (a.len() + 1) * width];
-    for i in 1..=a.len() {
-        for j in 1..=b.len() {
-            lengths[i * width + j] = if a[i - 1] == b[j - 1] {
-                lengths[(i - 1) * width + j - 1] + 1
-            } else {
-                lengths[(i - 1) * width + j].max(lengths[i * width + j - 1])
-            };
+/// For each pair of positions one bit, in rows of `b.len()`: whether the subsequence of the texts
+/// up to there is longer without the last character of `a` than without that of `b`.
+fn directions(a: &[u8], b: &[u8]) -> Vec<u64> {
+    let mut bits = vec![0; (a.len() * b.len()).div_ceil(64)];
+    // By `MOST`, the shorter text has fewer than 2^13 characters.
+    let mut row = vec![0_u16; if a.is_empty() { 0 } else { b.len() }];
+    let mut at = 0;
+    for one in a {
+        let (mut diagonal, mut left) = (0, 0);
+        for (other, above) in b.iter().zip(&mut row) {
+            bits[at / 64] |= u64::from(*above > left) << (at % 64);
+            left = if one == other { diagonal + 1 } else { left.max(*above) };
+            diagonal = std::mem::replace(above, left);
+            at += 1;
         }
     }
+    bits
+}
+
+/// The subsequence, and the parts it is made of, from the end.
+fn longest(a: &[u8], b: &[u8]) -> (Vec<u8>, Vec<Match>) {
+    let bits = directions(a, b);
+    let is_set = |at: usize| bits[at / 64] >> (at % 64) & 1 == 1;
     let (mut i, mut j, mut text, mut matches): (_, _, _, Vec<Match>) =
         (a.len(), b.len(), vec![], vec![]);
     while i > 0 && j > 0 {
@@ -33,7 +43,7 @@ fn longest(a: &[u8], b: &[u8]) -> (Vec<u8>, Vec<Match>) {
                 Some(last) => (last[0].0, last[1].0) = (i, j),
                 None => matches.push([(i, i), (j, j)]),
             }
-        } else if lengths[(i - 1) * width + j] > lengths[i * width + j - 1] {
+        } else if is_set((i - 1) * b.len() + j - 1) {
             i -= 1;
         } else {
             j -= 1;

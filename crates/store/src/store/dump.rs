@@ -52,7 +52,7 @@ impl Store {
         let held = made(dump).ok_or(WRONG)?;
         self.remove(key);
         self.insert(key, held);
-        self.changed(key);
+        self.watched.forget(key);
         if time > 0 {
             self.expire_at(key, until.max(0) as u64);
         }
@@ -86,5 +86,5 @@ fn made(dump: &[u8]) -> Option<std::sync::Arc<super::Held>> {
         answers.clear();
         requests = &requests[length..];
     }
-    store.keys.remove(b"k")
+    store.keys.get(b"k").cloned()
 }

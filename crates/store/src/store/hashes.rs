@@ -10,19 +10,19 @@ impl Store {
         match (name, words) {
             ("HSET" | "HMSET", [key, pairs @ ..]) => {
                 let (pairs, []) = pairs.as_chunks::<2>() else { return Err(WORDS) };
-                let held = held!(self, key, Hash);
+                let mut held = held!(self, key, Hash);
                 let new = pairs
                     .iter()
                     .filter(|[field, value]| held.insert(field, value.to_vec()).is_none())
                     .count();
-                self.changed(key);
+                self.watched.forget(key);
                 if name == "HSET" { out.count(new) } else { out.ok() }
             }
             ("HSETNX", [key, field, value]) => {
                 let there = look!(self, key, Hash).is_some_and(|held| held.contains(field));
                 if !there {
                     held!(self, key, Hash).insert(field, value.to_vec());
-                    self.changed(key);
+                    self.watched.forget(key);
                 }
                 out.flag(!there);
             }
@@ -37,11 +37,11 @@ impl Store {
             ("HDEL", [key, fields @ ..]) => {
                 let mut gone = 0;
                 if look!(self, key, Hash).is_some() {
-                    let held = held!(self, key, Hash);
+                    let mut held = held!(self, key, Hash);
                     gone = fields.iter().filter(|field| held.remove(field).is_some()).count();
                 }
                 if gone > 0 {
-                    self.changed(key);
+                    self.watched.forget(key);
                     self.drop_empty(key);
                 }
                 out.count(gone);
@@ -62,7 +62,7 @@ impl Store {
                     by,
                 )?;
                 held!(self, key, Hash).insert(field, new.to_string().into_bytes());
-                self.changed(key);
+                self.watched.forget(key);
                 out.number(new);
             }
             ("HINCRBYFLOAT", [key, field, by]) => {
@@ -74,7 +74,7 @@ impl Store {
                 let new = sum(now.map_or(b"0", Vec::as_slice), by)?;
                 out.bulk(&new);
                 held!(self, key, Hash).insert(field, new);
-                self.changed(key);
+                self.watched.forget(key);
             }
             ("HGETALL", [key]) => {
                 let held = look!(self, key, Hash);

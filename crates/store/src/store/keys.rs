@@ -61,19 +61,19 @@ impl Store {
             ("TTL" | "PTTL" | "EXPIRETIME" | "PEXPIRETIME", [key]) => {
                 let from = if name.ends_with("TTL") { now } else { self.clock_offset };
                 let left = self
-                    .until
-                    .get(key)
+                    .keys
+                    .deadline(key)
                     .map(|until| until.saturating_sub_signed(from).min(i64::MAX as u64));
                 let left = left.map(|left| if name.starts_with('P') { left } else { left.saturating_add(500) / 1000 } as i64);
                 // -1: it lasts, -2: there is none.
                 out.number(left.unwrap_or(if self.keys.contains(key) { -1 } else { -2 }));
             }
             ("PERSIST", [key]) => {
-                let lasted = self.lasts(key);
-                if !lasted {
-                    self.changed(key);
+                let had_deadline = self.keys.persist(key);
+                if had_deadline {
+                    self.watched.forget(key);
                 }
-                out.flag(!lasted);
+                out.flag(had_deadline);
             }
             ("DEL" | "UNLINK", keys) => {
                 out.count(keys.iter().filter(|key| self.remove(key)).count())
@@ -100,7 +100,7 @@ impl Store {
             ("RANDOMKEY", []) => {
                 let random = out.random();
                 match self.keys.pick(random) {
-                    Some((key, _)) => out.bulk(key),
+                    Some(key) => out.bulk(key),
                     None => out.nothing(),
                 }
             }
@@ -111,7 +111,10 @@ impl Store {
 
     fn of_all_keys(&mut self, name: &str, words: &[&[u8]], out: &mut Reply<'_>) -> Answer {
         match (name, words) {
-            ("DBSIZE", []) => out.count(self.keys.len()),
+            ("DBSIZE", []) => {
+                self.keys.remember_count();
+                out.count(self.keys.counts().0);
+            }
             ("FLUSHALL" | "FLUSHDB", [] | [_]) => {
                 if words.first().is_some_and(|word| !is(word, "ASYNC") && !is(word, "SYNC")) {
                     return Err(SYNTAX);
@@ -119,7 +122,7 @@ impl Store {
                 if !self.watched.is_empty() {
                     self.keys.names().for_each(|key| self.watched.forget(key));
                 }
-                (self.keys, self.until, self.next) = Default::default();
+                self.keys.clear();
                 out.ok();
             }
             ("KEYS", [pattern]) => {
@@ -145,23 +148,10 @@ impl Store {
         Ok(())
     }
 
-    /// The key does not expire any more; whether it would not have.
-    #[inline]
-    pub(super) fn lasts(&mut self, key: &[u8]) -> bool {
-        // Most stores have no key that does.
-        if self.until.is_empty() {
-            return true;
-        }
-        let Some(until) = self.until.remove(key) else { return true };
-        self.next.remove(&(until, key.to_vec()));
-        false
-    }
-
     pub(super) fn remove(&mut self, key: &[u8]) -> bool {
-        self.lasts(key);
-        let was = self.keys.remove(key).is_some();
+        let was = self.keys.remove(key);
         if was {
-            self.changed(key);
+            self.watched.forget(key);
         }
         was
     }
@@ -171,9 +161,9 @@ impl Store {
         self.remove(to);
         if let Some(held) = self.keys.get(from).cloned() {
             self.insert(to, held);
-            self.changed(to);
+            self.watched.forget(to);
         }
-        if let Some(until) = self.until.get(from).copied() {
+        if let Some(until) = self.keys.deadline(from) {
             self.expire_at(to, until);
         }
     }
@@ -212,13 +202,11 @@ impl Store {
 
     /// The key is gone from then on.
     pub(super) fn expire_at(&mut self, key: &[u8], until: u64) {
-        self.lasts(key);
         if until <= self.now {
             self.remove(key);
         } else {
-            self.until.insert(key, until);
-            self.next.insert((until, key.to_vec()));
-            self.changed(key);
+            self.keys.set_deadline(key, until);
+            self.watched.forget(key);
         }
     }
 
@@ -247,7 +235,7 @@ impl Store {
             .checked_mul(unit)
             .and_then(|after| after.checked_add(from))
             .ok_or(NO_TIME)?;
-        let there = self.keys.contains(key) && when.holds(self.until.get(key).copied(), until);
+        let there = self.keys.contains(key) && when.holds(self.keys.deadline(key), until);
         if there {
             self.expire_at(key, until.max(0) as u64);
         }

@@ -2,12 +2,7 @@
 
 use super::numbers::{count, integer, is, range};
 use super::reply::Reply;
-use super::{Answer, Bytes, Held, SYNTAX, Store, held, look};
-use std::collections::VecDeque;
-
-fn pop(held: &mut VecDeque<Bytes>, left: bool) -> Option<Bytes> {
-    if left { held.pop_front() } else { held.pop_back() }
-}
+use super::{Answer, Held, SYNTAX, Store, held, look};
 
 /// `LEFT` or `RIGHT`.
 fn is_left(word: &[u8]) -> Result<bool, &'static str> {
@@ -70,19 +65,13 @@ impl Store {
                     out.number(0);
                     return Ok(());
                 }
-                let held = held!(self, key, List);
-                for value in values {
-                    if name.starts_with('L') {
-                        held.push_front(value.to_vec())
-                    } else {
-                        held.push_back(value.to_vec())
-                    }
-                }
+                let mut held = held!(self, key, List);
+                values.iter().for_each(|value| held.push(name.starts_with('L'), value.to_vec()));
                 out.count(held.len());
-                self.changed(key);
+                self.watched.forget(key);
             }
             ("LPOP" | "RPOP", [key, most @ ..]) => self.pop_some(key, name == "LPOP", most, out)?,
-            ("LLEN", [key]) => out.count(look!(self, key, List).map_or(0, VecDeque::len)),
+            ("LLEN", [key]) => out.count(look!(self, key, List).map_or(0, |held| held.len())),
             ("LINDEX", [key, at]) => {
                 let at = integer(at)?;
                 out.maybe(
@@ -94,16 +83,16 @@ impl Store {
                     return Err("-ERR no such key\r\n");
                 }
                 let at = integer(at)?;
-                let held = held!(self, key, List);
+                let mut held = held!(self, key, List);
                 let at = element(at, held.len()).ok_or("-ERR index out of range\r\n")?;
-                held[at] = value.to_vec();
+                held.replace(at, value.to_vec());
                 out.ok();
-                self.changed(key);
+                self.watched.forget(key);
             }
             ("LRANGE", [key, from, to]) => {
                 let (from, to) = (integer(from)?, integer(to)?);
                 let held = look!(self, key, List);
-                let range = range(from, to, held.map_or(0, VecDeque::len));
+                let range = range(from, to, held.map_or(0, |held| held.len()));
                 out.list(range.len());
                 held.into_iter()
                     .flat_map(|held| held.range(range.clone()))
@@ -112,11 +101,11 @@ impl Store {
             ("LTRIM", [key, from, to]) => {
                 let (from, to) = (integer(from)?, integer(to)?);
                 if look!(self, key, List).is_some() {
-                    let held = held!(self, key, List);
+                    let mut held = held!(self, key, List);
                     let range = range(from, to, held.len());
-                    held.truncate(range.end);
-                    held.drain(..range.start);
-                    self.changed(key);
+                    held.trim(range);
+                    drop(held);
+                    self.watched.forget(key);
                     self.drop_empty(key);
                 }
                 out.ok();
@@ -138,26 +127,11 @@ impl Store {
                 let count = integer(count)?;
                 let most = if count == 0 { usize::MAX } else { count.unsigned_abs() as usize };
                 let mut gone = 0;
-                if look!(self, key, List).is_some_and(|held| held.iter().any(|held| held == value))
-                {
-                    let held = held!(self, key, List);
-                    let mut stays = |held: &Bytes| {
-                        let goes = gone < most && held == value;
-                        gone += usize::from(goes);
-                        !goes
-                    };
-                    if count < 0 {
-                        let mut kept: VecDeque<Bytes> = std::mem::take(held)
-                            .into_iter()
-                            .rev()
-                            .filter(|held| stays(held))
-                            .collect();
-                        kept.make_contiguous().reverse();
-                        *held = kept;
-                    } else {
-                        held.retain(stays);
-                    }
-                    self.changed(key);
+                if look!(self, key, List).is_some() {
+                    gone = held!(self, key, List).remove_equal(value, count >= 0, most);
+                }
+                if gone > 0 {
+                    self.watched.forget(key);
                     self.drop_empty(key);
                 }
                 out.count(gone);
@@ -176,10 +150,10 @@ impl Store {
                     out.number(-1);
                     return Ok(());
                 };
-                let held = held!(self, key, List);
+                let mut held = held!(self, key, List);
                 held.insert(at + usize::from(after), value.to_vec());
                 out.count(held.len());
-                self.changed(key);
+                self.watched.forget(key);
             }
             _ => return Err(SYNTAX),
         }
@@ -197,8 +171,8 @@ impl Store {
             (None, None) => out.nothing(),
             (None, Some(_)) => out.no_list(),
             (Some(_), None) => {
-                out.maybe(pop(held!(self, key, List), left).as_ref());
-                self.changed(key);
+                out.maybe(held!(self, key, List).pop(left).as_ref());
+                self.watched.forget(key);
                 self.drop_empty(key);
             }
             (Some(_), Some(most)) => self.pop_list(key, left, most, out)?,
@@ -212,11 +186,12 @@ impl Store {
             out.list(0);
             return Ok(());
         }
-        let held = held!(self, key, List);
+        let mut held = held!(self, key, List);
         let most = most.min(held.len());
         out.list(most);
-        (0..most).filter_map(|_| pop(held, left)).for_each(|element| out.bulk(&element));
-        self.changed(key);
+        (0..most).filter_map(|_| held.pop(left)).for_each(|element| out.bulk(&element));
+        drop(held);
+        self.watched.forget(key);
         self.drop_empty(key);
         Ok(())
     }
@@ -231,8 +206,8 @@ impl Store {
                     Some(key) => {
                         out.list(2);
                         out.bulk(key);
-                        out.maybe(pop(held!(self, key, List), name == "BLPOP").as_ref());
-                        self.changed(key);
+                        out.maybe(held!(self, key, List).pop(name == "BLPOP").as_ref());
+                        self.watched.forget(key);
                         self.drop_empty(key);
                     }
                 }
@@ -311,7 +286,7 @@ impl Store {
                         9223372036854775807\r\n");
         }
         let held = look!(self, key, List);
-        let length = held.map_or(0, VecDeque::len);
+        let length = held.map_or(0, |held| held.len());
         let (seen, wanted) = (
             if most == 0 { length } else { most },
             count.map_or(1, |count| if count == 0 { usize::MAX } else { count }),
@@ -345,13 +320,13 @@ impl Store {
             return Ok(());
         }
         look!(self, to, List);
-        if let Some(moved) = pop(held!(self, from, List), first) {
+        let moved = held!(self, from, List).pop(first);
+        if let Some(moved) = moved {
             out.bulk(&moved);
-            let held = held!(self, to, List);
-            if left { held.push_front(moved) } else { held.push_back(moved) }
+            held!(self, to, List).push(left, moved);
         }
-        self.changed(from);
-        self.changed(to);
+        self.watched.forget(from);
+        self.watched.forget(to);
         self.drop_empty(from);
         Ok(())
     }

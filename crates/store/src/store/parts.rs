@@ -46,16 +46,31 @@ pub(crate) fn part(
 /// How many bytes a part has besides those of the command.
 pub(crate) const HEAD: usize = 24;
 
+/// The number of the command, the position of the part, the length of the whole, and the bytes.
+fn split(part: &[u8]) -> Option<(u64, usize, usize, &[u8])> {
+    let (head, bytes) = part.split_first_chunk::<HEAD>()?;
+    let word =
+        |k: usize| u64::from_le_bytes(*head[8 * k..].first_chunk().expect("there are three words"));
+    Some((word(0), word(1) as usize, word(2) as usize, bytes))
+}
+
 impl Parts {
+    pub(super) fn bytes(&self) -> usize {
+        self.0.values().map(|part| part.bytes.len()).sum()
+    }
+
+    /// If this part completes a command: the bytes before it, and its own.
+    pub(super) fn before_last<'a>(&self, part: &'a [u8]) -> Option<(&[u8], &'a [u8])> {
+        let (number, from, length, bytes) = split(part)?;
+        let before = self.0.get(&number).filter(|known| known.bytes.len() == from)?;
+        (from + bytes.len() >= length).then_some((&before.bytes[..], bytes))
+    }
+
     /// The whole command, if this was its last part.
     pub(super) fn put(&mut self, now: u64, part: &[u8]) -> Result<Option<Vec<u8>>, &'static str> {
-        let Some((head, bytes)) = part.split_first_chunk::<HEAD>() else {
+        let Some((number, from, length, bytes)) = split(part) else {
             return Err("-ERR syntax error\r\n");
         };
-        let word = |k: usize| {
-            u64::from_le_bytes(*head[8 * k..].first_chunk().expect("there are three words"))
-        };
-        let (number, from, length) = (word(0), word(1) as usize, word(2) as usize);
         let known = self.0.entry(number).or_default();
         if known.bytes.len() != from {
             self.0.remove(&number);
@@ -72,7 +87,7 @@ impl Parts {
         if all.len() >= length {
             return Ok(self.0.remove(&number).map(|part| Arc::unwrap_or_clone(part.bytes)));
         }
-        while self.0.values().map(|part| part.bytes.len()).sum::<usize>() > MOST {
+        while self.bytes() > MOST {
             let oldest = self
                 .0
                 .iter()

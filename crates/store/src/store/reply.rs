@@ -76,6 +76,10 @@ impl<'a> Reply<'a> {
             seed: 0,
         }
     }
+    /// For a command whose client is at another replica. It is too long from the start.
+    pub(super) fn discarded(out: &'a mut Vec<u8>) -> Reply<'a> {
+        Reply { has_dropped: true, ..Reply::new(out) }
+    }
     /// The reply so far.
     pub(super) fn written(&self) -> &[u8] {
         &self.out[self.start..]

@@ -25,10 +25,9 @@ const LAYOUT: [(&[u8], &[u8]); 12] = [
 
 /// Settings that are as they are: how long a text may be, and that nothing is ever evicted. Tools
 /// want to know whether it writes to a disk as Redis does.
-const FIXED: [(&[u8], &[u8]); 6] = [
+const FIXED: [(&[u8], &[u8]); 5] = [
     (b"appendonly", b""),
     (b"databases", b"1"),
-    (b"maxmemory", b"0"),
     (b"maxmemory-policy", b"noeviction"),
     (b"proto-max-bulk-len", b"536870912"),
     (b"save", b""),
@@ -45,13 +44,15 @@ pub(super) fn request(store: &Store, name: &str, words: &[&[u8]], out: &mut Repl
             out.bulk((time % 1000 * 1000).to_string().as_bytes());
         }
         // The connection has put the other sections into the request.
-        ("INFO", [sections]) => out.bulk(&[sections, keyspace(store).as_bytes()].concat()),
+        ("INFO", [sections]) => out.bulk(&[sections, store.keyspace_section().as_bytes()].concat()),
         ("SELECT", [number]) => match integer(number)? {
             0 => out.ok(),
             _ => return Err("-ERR DB index is out of range\r\n"),
         },
         ("CONFIG", [what, names @ ..]) if is(what, "GET") && !names.is_empty() => {
-            let all = LAYOUT.into_iter().chain(FIXED);
+            let limit = store.limit_bytes().to_string();
+            let all =
+                LAYOUT.into_iter().chain(FIXED).chain([(&b"maxmemory"[..], limit.as_bytes())]);
             let found: Vec<_> = all
                 .filter(|(name, _)| {
                     names.iter().any(|said| is_like(&said.to_ascii_lowercase(), name))
@@ -75,6 +76,11 @@ pub(super) fn request(store: &Store, name: &str, words: &[&[u8]], out: &mut Repl
                     .iter()
                     .any(|(name, value)| name.eq_ignore_ascii_case(pair[0]) && *value == pair[1])
             };
+            // Otherwise the connection has turned it into a write.
+            if pairs.chunks(2).any(|pair| is(pair[0], "maxmemory")) {
+                return Err("-ERR CONFIG SET failed: set maxmemory alone and outside of a \
+                            transaction, to a size such as 4gb\r\n");
+            }
             if !pairs.chunks(2).all(|pair| is_layout(pair) || is_so(pair)) {
                 return Err("-ERR CONFIG SET failed: the store has no such setting, or it cannot \
                             be changed\r\n");
@@ -103,13 +109,14 @@ pub(super) fn request(store: &Store, name: &str, words: &[&[u8]], out: &mut Repl
     Ok(())
 }
 
-/// The last section of `INFO`. As in Redis, an empty database has no line.
-fn keyspace(store: &Store) -> String {
-    match store.keys.len() {
-        0 => "# Keyspace\r\n".into(),
-        keys => {
-            let expires = store.until.len();
-            format!("# Keyspace\r\ndb0:keys={keys},expires={expires},avg_ttl=0\r\n")
+impl Store {
+    /// The last section of `INFO`. As in Redis, an empty database has no line.
+    pub(crate) fn keyspace_section(&self) -> String {
+        match self.keys.counts() {
+            (0, _) => "# Keyspace\r\n".into(),
+            (keys, expires) => {
+                format!("# Keyspace\r\ndb0:keys={keys},expires={expires},avg_ttl=0\r\n")
+            }
         }
     }
 }

@@ -11,10 +11,10 @@ impl Store {
     pub(super) fn of_sets(&mut self, name: &str, words: &[&[u8]], out: &mut Reply<'_>) -> Answer {
         match (name, words) {
             ("SADD", [key, members @ ..]) => {
-                let held = held!(self, key, Set);
+                let mut held = held!(self, key, Set);
                 let new = members.iter().filter(|member| held.insert(member, ()).is_none()).count();
                 if new > 0 {
-                    self.changed(key);
+                    self.watched.forget(key);
                 }
                 out.count(new);
             }
@@ -28,7 +28,7 @@ impl Store {
                 if there && from != to {
                     self.remove_members(from, &[member])?;
                     held!(self, to, Set).insert(member, ());
-                    self.changed(to);
+                    self.watched.forget(to);
                 }
                 out.flag(there);
             }
@@ -45,22 +45,22 @@ impl Store {
             }
             ("SMEMBERS", [key]) => put_members(look!(self, key, Set), out),
             ("SINTER" | "SUNION" | "SDIFF", keys) => {
-                put_members(Some(&self.combined(name, keys, usize::MAX)?), out)
+                put_members(Some(&self.combined(name, keys)?), out)
             }
             ("SINTERCARD", words) => {
                 let too_many = "-ERR Number of keys can't be greater than number of args\r\n";
                 let (keys, options) = numbered(words, NO_KEYS)
                     .map_err(|why| if why == SYNTAX { too_many } else { why })?;
                 let most = limit(options)?;
-                out.count(self.combined(name, keys, most)?.len());
+                out.count(common(&self.sets(keys)?).take(most).count());
             }
             ("SINTERSTORE" | "SUNIONSTORE" | "SDIFFSTORE", [to, keys @ ..]) => {
-                let combined = self.combined(name, keys, usize::MAX)?;
+                let combined = self.combined(name, keys)?;
                 out.count(combined.len());
                 self.remove(to);
                 if !combined.is_empty() {
                     self.insert(to, Held::Set(combined));
-                    self.changed(to);
+                    self.watched.forget(to);
                 }
             }
             ("SRANDMEMBER", [key]) => {
@@ -87,10 +87,11 @@ impl Store {
         if look!(self, key, Set).is_none() {
             return Ok(0);
         }
-        let held = held!(self, key, Set);
+        let mut held = held!(self, key, Set);
         let gone = members.iter().filter(|member| held.remove(member).is_some()).count();
+        drop(held);
         if gone > 0 {
-            self.changed(key);
+            self.watched.forget(key);
             self.drop_empty(key);
         }
         Ok(gone)
@@ -127,36 +128,43 @@ impl Store {
         Ok(())
     }
 
-    /// What is in all of these sets, but no more than `most`, or what is in any, or in the first
-    /// alone.
-    fn combined(&self, name: &str, keys: &[&[u8]], most: usize) -> Result<Table<()>, &'static str> {
-        let sets = keys
-            .iter()
-            .map(|key| Ok(look!(self, key, Set)))
-            .collect::<Result<Vec<_>, &'static str>>()?;
-        let mut combined = Table::default();
+    fn sets(&self, keys: &[&[u8]]) -> Result<Vec<Option<&Table<()>>>, &'static str> {
+        keys.iter().map(|key| Ok(look!(self, key, Set))).collect()
+    }
+
+    /// What is in all of these sets, in any, or in the first alone.
+    fn combined(&self, name: &str, keys: &[&[u8]]) -> Result<Table<()>, &'static str> {
+        let sets = self.sets(keys)?;
         if name.starts_with("SI") {
-            // The shortest is looked through.
-            let Some(sets) = sets.into_iter().collect::<Option<Vec<_>>>() else {
-                return Ok(combined);
-            };
-            let Some(shortest) = sets.iter().min_by_key(|set| set.len()) else {
-                return Ok(combined);
-            };
-            let all = shortest.names().filter(|member| sets.iter().all(|set| set.contains(member)));
-            all.take(most).for_each(|member| _ = combined.insert(member, ()));
-        } else if let Some((first, rest)) = sets.split_first() {
-            combined = first.cloned().unwrap_or_default();
-            for member in rest.iter().flatten().flat_map(|set| set.names()) {
-                if name.starts_with("SU") {
-                    combined.insert(member, ())
-                } else {
-                    combined.remove(member)
-                };
+            return Ok(collected(common(&sets)));
+        }
+
+        let Some((first, rest)) = sets.split_first() else { return Ok(Table::default()) };
+        let mut combined = first.cloned().unwrap_or_default();
+        for set in rest.iter().flatten() {
+            if name.starts_with("SU") {
+                set.names().for_each(|member| _ = combined.insert(member, ()));
+            } else if set.len() < combined.len() {
+                set.names().for_each(|member| _ = combined.remove(member));
+            } else {
+                combined = collected(combined.names().filter(|member| !set.contains(member)));
             }
         }
         Ok(combined)
     }
+}
+
+/// The members of all these sets. Only the smallest one is traversed.
+fn common<'a>(sets: &[Option<&'a Table<()>>]) -> impl Iterator<Item = &'a [u8]> {
+    let smallest = sets.iter().min_by_key(|set| set.map_or(0, Table::len)).copied().flatten();
+    let members = smallest.into_iter().flat_map(Table::names);
+    members.filter(|member| sets.iter().all(|set| set.is_some_and(|set| set.contains(member))))
+}
+
+fn collected<'a>(members: impl Iterator<Item = &'a [u8]>) -> Table<()> {
+    let mut set = Table::default();
+    members.for_each(|member| _ = set.insert(member, ()));
+    set
 }
 
 /// `LIMIT number`, or nothing; 0: all.

@@ -5,6 +5,7 @@
 //!   PEXPIREAT key time    LEASED, LOCKED, LOCKS      WATCHED, WATCHES        PARTED        VERSION
 //! ```
 
+use super::footprint::{ELEMENT, Footprint, NODE, free_in_background};
 use super::numbers::put_score;
 use super::reply::Reply;
 use super::{Bytes, Held, Store};
@@ -18,9 +19,6 @@ use std::borrow::Cow;
 const AT_ONCE: usize = 1024;
 /// About how many bytes a piece has that goes to another replica.
 const PIECE: usize = 128 << 10;
-
-/// What a byte string takes besides its bytes, and an element besides its byte strings, about.
-const ELEMENT: usize = 32;
 
 impl Held {
     pub(super) fn is_empty(&self) -> bool {
@@ -44,23 +42,16 @@ impl Held {
         }
     }
 
-    /// About how many bytes of memory it takes.
+    /// Its [footprint](super::footprint), in bytes.
+    #[inline]
     pub(super) fn size(&self) -> usize {
-        let elements = |count: usize, bytes: usize| count * ELEMENT + bytes;
-        ELEMENT
-            + match self {
-                Held::Text(text) => text.len(),
-                Held::Hash(hash) => elements(
-                    2 * hash.len(),
-                    hash.iter().map(|(field, value)| field.len() + value.len()).sum(),
-                ),
-                Held::List(list) => elements(list.len(), list.iter().map(Vec::len).sum()),
-                Held::Set(set) => elements(set.len(), set.names().map(<[u8]>::len).sum()),
-                Held::Sorted(sorted) => elements(
-                    2 * sorted.scores.len(),
-                    sorted.scores.names().map(|member| 2 * member.len()).sum(),
-                ),
-            }
+        match self {
+            Held::Text(text) => text.footprint(),
+            Held::List(list) => ELEMENT + list.footprint(),
+            Held::Hash(hash) => NODE + hash.footprint(),
+            Held::Set(set) => NODE + set.footprint(),
+            Held::Sorted(sorted) => NODE + sorted.footprint(),
+        }
     }
 
     /// A lower bound for the number of bytes that [`write`](Held::write) appends.
@@ -160,7 +151,7 @@ impl Store {
         for (key, held) in self.keys.iter() {
             held.write_with(out, key, written);
         }
-        for (key, until) in self.until.iter() {
+        for (key, until) in self.keys.deadlines() {
             put_request(out, &[b"PEXPIREAT", key, until.to_string().as_bytes()]);
             written(out);
         }
@@ -200,8 +191,7 @@ impl Store {
                     .map(|(key, _)| key.to_vec()),
             );
         }
-        // That takes long if there is much of it.
-        std::thread::spawn(move || drop(before));
+        free_in_background(before);
         rest.is_empty()
     }
 
@@ -222,7 +212,7 @@ impl Store {
                 continue;
             }
             if self.locks.restore(&words)
-                || self.watched.restore(&words)
+                || self.watched.restore(&words, &self.keys)
                 || self.parts.restore(&words)
             {
                 continue;
@@ -248,10 +238,10 @@ impl Store {
             let (command, parts) = held.parts();
             [command, key].into_iter().chain(parts.iter().map(|part| &**part)).for_each(&mut add);
         }
-        for (key, until) in self.until.iter() {
+        for (key, until) in self.keys.deadlines() {
             add(key);
             // As a snapshot is read.
-            add(&(*until).min(i64::MAX as u64).to_le_bytes());
+            add(&until.min(i64::MAX as u64).to_le_bytes());
         }
         let mut locks = vec![];
         self.locks.snapshot(&mut locks);

@@ -1,5 +1,6 @@
 //! Sorted sets: members with a score each.
 
+use super::footprint::Footprint;
 use super::hashes::{put_chosen, random_elements};
 use super::lists::{NO_KEYS, check_patience, how_many, numbered};
 use super::numbers::{count, float, is};
@@ -17,6 +18,13 @@ pub(super) struct Sorted {
 
 // Scores are never "not a number".
 impl Eq for Sorted {}
+
+/// Each member is stored twice.
+impl Footprint for Sorted {
+    fn footprint(&self) -> usize {
+        2 * self.scores.footprint()
+    }
+}
 
 impl Sorted {
     /// Its score before comes back.
@@ -101,11 +109,11 @@ impl Store {
             ("ZREM", [key, members @ ..]) => {
                 let mut gone = 0;
                 if look!(self, key, Sorted).is_some() {
-                    let held = held!(self, key, Sorted);
+                    let mut held = held!(self, key, Sorted);
                     gone = members.iter().filter(|member| held.remove(member)).count();
                 }
                 if gone > 0 {
-                    self.changed(key);
+                    self.watched.forget(key);
                     self.drop_empty(key);
                 }
                 out.count(gone);
@@ -202,9 +210,10 @@ impl Store {
                     .collect();
                 out.count(gone.len());
                 if !gone.is_empty() {
-                    let held = held!(self, key, Sorted);
+                    let mut held = held!(self, key, Sorted);
                     gone.iter().for_each(|member| _ = held.remove(member));
-                    self.changed(key);
+                    drop(held);
+                    self.watched.forget(key);
                     self.drop_empty(key);
                 }
             }
@@ -233,7 +242,7 @@ impl Store {
             }
             return Ok(());
         }
-        let held = held!(self, key, Sorted);
+        let mut held = held!(self, key, Sorted);
         let (mut new, mut changed, mut last) = (0, 0, None);
         for (score, member) in scores {
             let before = held.scores.get(member).copied();
@@ -248,12 +257,14 @@ impl Store {
                 last = Some(score);
             }
         }
+        drop(held);
+
         match options.add {
             true => out.maybe_score(last),
             false => out.count(if options.changed { changed } else { new }),
         }
         if changed > 0 {
-            self.changed(key);
+            self.watched.forget(key);
         }
         self.drop_empty(key);
         Ok(())
@@ -269,15 +280,16 @@ impl Store {
         if look!(self, key, Sorted).is_none() {
             return Ok(vec![]);
         }
-        let held = held!(self, key, Sorted);
+        let mut held = held!(self, key, Sorted);
         let (length, most) = (held.ranked.len(), most.min(held.ranked.len()));
         let taken: Vec<Entry> = match lowest {
             true => held.ranked.range(0..most).cloned().collect(),
             false => held.ranked.range(length - most..length).rev().cloned().collect(),
         };
         taken.iter().for_each(|(_, member)| _ = held.remove(member));
+        drop(held);
         if !taken.is_empty() {
-            self.changed(key);
+            self.watched.forget(key);
             self.drop_empty(key);
         }
         Ok(taken)
@@ -363,8 +375,8 @@ impl Store {
         out.count(sorted.ranked.len());
         self.remove(key);
         if !sorted.scores.is_empty() {
-            self.insert(key, Held::Sorted(sorted));
-            self.changed(key);
+            self.insert(key, Held::Sorted(sorted.into()));
+            self.watched.forget(key);
         }
     }
 }

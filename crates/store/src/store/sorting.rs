@@ -1,24 +1,24 @@
 //! `SORT`: the elements of a list or a set in order, or what keys hold whose names are made of
 //! them.
 
+use super::list::List;
 use super::numbers::{float, integer, is};
 use super::reply::Reply;
-use super::{Answer, Bytes, Held, SYNTAX, Store, WRONG_TYPE};
+use super::{Answer, Held, SYNTAX, Store, WRONG_TYPE};
 use std::cmp::Ordering;
-use std::collections::VecDeque;
 
 #[derive(Default)]
-struct Options<'a> {
+pub(super) struct Options<'a> {
     by: Option<&'a [u8]>,
     get: Vec<&'a [u8]>,
     limit: Option<(i64, i64)>,
     descending: bool,
     as_text: bool,
-    to: Option<&'a [u8]>,
+    pub(super) to: Option<&'a [u8]>,
 }
 
 impl<'a> Options<'a> {
-    fn read(name: &str, mut words: &[&'a [u8]]) -> Result<Options<'a>, &'static str> {
+    pub(super) fn read(name: &str, mut words: &[&'a [u8]]) -> Result<Options<'a>, &'static str> {
         let mut options = Options::default();
         while let Some((word, rest)) = words.split_first() {
             words = match rest {
@@ -52,6 +52,16 @@ impl<'a> Options<'a> {
         Ok(options)
     }
 
+    /// What is stored or returned for each element.
+    pub(super) fn patterns(&self) -> &[&'a [u8]] {
+        if self.get.is_empty() { &[b"#"] } else { &self.get }
+    }
+
+    /// How many elements it takes at most.
+    pub(super) fn most_taken(&self) -> usize {
+        self.places(usize::MAX).len()
+    }
+
     /// The places of what is wanted.
     fn places(&self, length: usize) -> std::ops::Range<usize> {
         let Some((skip, most)) = self.limit else { return 0..length };
@@ -60,7 +70,55 @@ impl<'a> Options<'a> {
     }
 }
 
+/// A pattern that names a key by an element: `key_*` is a string, `key_*->field` a field of a hash.
+pub(super) struct Lookup<'a> {
+    before: &'a [u8],
+    after: &'a [u8],
+    field: Option<&'a [u8]>,
+}
+
+impl<'a> Lookup<'a> {
+    /// `None` without a star.
+    pub(super) fn new(pattern: &'a [u8]) -> Option<Lookup<'a>> {
+        let star = pattern.iter().position(|byte| *byte == b'*')?;
+        let (before, rest) = (&pattern[..star], &pattern[star + 1..]);
+        let arrow = rest.windows(2).position(|two| two == b"->").filter(|at| at + 2 < rest.len());
+        let after = &rest[..arrow.unwrap_or(rest.len())];
+        Some(Lookup { before, after, field: arrow.map(|arrow| &rest[arrow + 2..]) })
+    }
+
+    pub(super) fn key(&self, element: &[u8]) -> Vec<u8> {
+        [self.before, element, self.after].concat()
+    }
+
+    /// Whether some element may name this key.
+    pub(super) fn matches(&self, key: &[u8]) -> bool {
+        key.starts_with(self.before) && key.ends_with(self.after)
+    }
+
+    pub(super) fn value<'b>(&self, held: &'b Held) -> Option<&'b [u8]> {
+        match (held, self.field) {
+            (Held::Text(text), None) => Some(text),
+            (Held::Hash(hash), Some(field)) => hash.get(field).map(Vec::as_slice),
+            _ => None,
+        }
+    }
+}
+
 impl Store {
+    /// What `SORT` finds at a key.
+    pub(super) fn elements(&self, key: &[u8]) -> Result<Vec<&[u8]>, &'static str> {
+        Ok(match self.keys.get(key).map(|held| &**held) {
+            None => vec![],
+            Some(Held::List(held)) => held.iter().map(Vec::as_slice).collect(),
+            Some(Held::Set(held)) => held.names().collect(),
+            Some(Held::Sorted(held)) => {
+                held.ranked.range(0..held.ranked.len()).map(|(_, member)| &**member).collect()
+            }
+            Some(_) => return Err(WRONG_TYPE),
+        })
+    }
+
     pub(super) fn sort(
         &mut self,
         name: &str,
@@ -69,15 +127,12 @@ impl Store {
         out: &mut Reply<'_>,
     ) -> Answer {
         let options = Options::read(name, words)?;
-        let mut elements: Vec<&[u8]> = match self.keys.get(key).map(|held| &**held) {
-            None => vec![],
-            Some(Held::List(held)) => held.iter().map(Vec::as_slice).collect(),
-            Some(Held::Set(held)) => held.names().collect(),
-            Some(Held::Sorted(held)) => {
-                held.ranked.range(0..held.ranked.len()).map(|(_, member)| &**member).collect()
-            }
-            Some(_) => return Err(WRONG_TYPE),
-        };
+        // Without `STORE` it is a read.
+        if options.to.is_none() && out.is_too_long() {
+            return Ok(());
+        }
+
+        let mut elements = self.elements(key)?;
         // A name without a star is the same for all: they stay in their order.
         if options.by.is_none_or(|by| by.contains(&b'*')) {
             elements = self.in_order(elements, &options)?;
@@ -85,7 +140,7 @@ impl Store {
             elements.reverse();
         }
         let elements = &elements[options.places(elements.len())];
-        let patterns: &[&[u8]] = if options.get.is_empty() { &[b"#"] } else { &options.get };
+        let patterns = options.patterns();
         // There is a value for each pair of element and pattern, which can be far more than the
         // state holds. Look them up one by one.
         let values = elements
@@ -102,13 +157,12 @@ impl Store {
             }
             return Ok(());
         };
-        let list: VecDeque<Bytes> =
-            values.map(|value| value.unwrap_or_default().to_vec()).collect();
+        let list: List = values.map(|value| value.unwrap_or_default().to_vec()).collect();
         out.count(list.len());
         self.remove(to);
         if !list.is_empty() {
             self.insert(to, Held::List(list));
-            self.changed(to);
+            self.watched.forget(to);
         }
         Ok(())
     }
@@ -141,18 +195,11 @@ impl Store {
 
     /// What the key holds whose name is this one with the element for its star; `key_*->field` is a
     /// field of a hash, `#` the element itself.
-    fn named<'a>(&'a self, pattern: &[u8], element: &'a [u8]) -> Option<&'a [u8]> {
+    pub(super) fn named<'a>(&'a self, pattern: &[u8], element: &'a [u8]) -> Option<&'a [u8]> {
         if pattern == b"#" {
             return Some(element);
         }
-        let star = pattern.iter().position(|byte| *byte == b'*')?;
-        let (before, after) = (&pattern[..star], &pattern[star + 1..]);
-        let arrow = after.windows(2).position(|two| two == b"->").filter(|at| at + 2 < after.len());
-        let key = [before, element, &after[..arrow.unwrap_or(after.len())]].concat();
-        match (self.keys.get(&key).map(|held| &**held)?, arrow) {
-            (Held::Text(text), None) => Some(text),
-            (Held::Hash(hash), Some(arrow)) => hash.get(&after[arrow + 2..]).map(Vec::as_slice),
-            _ => None,
-        }
+        let lookup = Lookup::new(pattern)?;
+        lookup.value(self.keys.get(&lookup.key(element))?)
     }
 }

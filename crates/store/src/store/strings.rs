@@ -61,7 +61,7 @@ impl Store {
             }
             ("GETSET", [key, value]) => {
                 out.maybe(look!(self, key, Text));
-                self.lasts(key);
+                self.keys.persist(key);
                 self.put(key, value);
             }
             ("GETDEL", [key]) => {
@@ -85,7 +85,7 @@ impl Store {
                 let (pairs, []) = pairs.as_chunks::<2>() else { return Err(WORDS) };
                 let may = name == "MSET" || pairs.iter().all(|[key, _]| !self.keys.contains(key));
                 for [key, value] in pairs.iter().filter(|_| may) {
-                    self.lasts(key);
+                    self.keys.persist(key);
                     self.put(key, value);
                 }
                 if name == "MSET" { out.ok() } else { out.flag(may) }
@@ -113,13 +113,13 @@ impl Store {
                 self.put(key, &sum);
             }
             ("APPEND", [key, value]) => {
-                let held = held!(self, key, Text);
+                let mut held = held!(self, key, Text);
                 if held.len() + value.len() > LONGEST {
                     return Err(TOO_LONG);
                 }
                 held.extend_from_slice(value);
                 out.count(held.len());
-                self.changed(key);
+                self.watched.forget(key);
             }
             ("STRLEN", [key]) => out.count(look!(self, key, Text).map_or(0, Vec::len)),
             ("GETRANGE" | "SUBSTR", [key, from, to]) => {
@@ -142,11 +142,12 @@ impl Store {
                 if at.saturating_add(part.len()) > LONGEST {
                     return Err(TOO_LONG);
                 }
-                let held = held!(self, key, Text);
-                held.resize(held.len().max(at + part.len()), 0);
+                let mut held = held!(self, key, Text);
+                let length = held.len().max(at + part.len());
+                held.resize(length, 0);
                 held[at..at + part.len()].copy_from_slice(part);
                 out.count(held.len());
-                self.changed(key);
+                self.watched.forget(key);
             }
             ("LCS", [one, other, options @ ..]) => self.common(one, other, options, out)?,
             _ => return Err(WORDS),
@@ -181,7 +182,7 @@ impl Store {
         }
         if may {
             if !options.keeps {
-                self.lasts(key);
+                self.keys.persist(key);
             }
             self.put(key, value);
             if let Some(until) = until {
@@ -201,7 +202,7 @@ impl Store {
         if held.is_some() {
             match options.time.map(|time| self.until(time)).transpose()? {
                 Some(until) => self.expire_at(key, until),
-                None if options.persists && !self.lasts(key) => self.changed(key),
+                None if options.persists && self.keys.persist(key) => self.watched.forget(key),
                 None => {}
             }
         }

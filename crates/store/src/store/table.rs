@@ -3,6 +3,7 @@
 //! So a scan goes on where it was by a number alone, in parts of bounded size, whatever the strings
 //! begin with; and a random element is found without walking to it.
 
+use super::footprint::{ELEMENT, Footprint};
 use equivalent::{Comparable, Equivalent};
 use heardof_core::value::digest_bytes;
 use imbl::OrdMap;
@@ -19,7 +20,11 @@ const NEAR: u64 = 64;
 
 /// Never 0: that is where scans begin and end.
 fn digest(bytes: &[u8]) -> u64 {
-    (digest_bytes(bytes) >> UNUSED_BITS) + 1
+    shortened(digest_bytes(bytes))
+}
+
+fn shortened(digest: u64) -> u64 {
+    (digest >> UNUSED_BITS) + 1
 }
 
 /// A byte string with its digest.
@@ -55,47 +60,83 @@ impl Comparable<Name> for Sought<'_> {
 
 /// A map from byte strings. A copy costs nothing: what changes afterwards is copied then.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Table<V: Clone>(OrdMap<Name, V>);
+pub(super) struct Table<V: Clone> {
+    map: OrdMap<Name, V>,
+    /// The footprint of the names and the values.
+    bytes: usize,
+}
 
 impl<V: Clone> Default for Table<V> {
     fn default() -> Self {
-        Table(OrdMap::new())
+        Table { map: OrdMap::new(), bytes: 0 }
+    }
+}
+
+impl<V: Clone> Footprint for Table<V> {
+    fn footprint(&self) -> usize {
+        self.bytes
+    }
+}
+
+impl<V: Clone + Footprint> Table<V> {
+    /// What was there before comes back.
+    pub(super) fn insert(&mut self, name: &[u8], value: V) -> Option<V> {
+        self.bytes += value.footprint();
+        if let Some(held) = self.get_mut(name) {
+            let before = std::mem::replace(held, value);
+            self.bytes -= before.footprint();
+            return Some(before);
+        }
+
+        self.bytes += ELEMENT + name.len();
+        self.map.insert(Name { digest: digest(name), bytes: name.into() }, value)
+    }
+
+    pub(super) fn remove(&mut self, name: &[u8]) -> Option<V> {
+        let value = self.map.remove(&Sought::new(name))?;
+        self.bytes -= ELEMENT + name.len() + value.footprint();
+        Some(value)
     }
 }
 
 impl<V: Clone> Table<V> {
     pub(super) fn len(&self) -> usize {
-        self.0.len()
+        self.map.len()
     }
     pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.map.is_empty()
     }
     #[inline]
     pub(super) fn get(&self, name: &[u8]) -> Option<&V> {
-        self.0.get(&Sought::new(name))
+        self.map.get(&Sought::new(name))
     }
+    /// The footprint of the value must stay the same.
     #[inline]
     pub(super) fn get_mut(&mut self, name: &[u8]) -> Option<&mut V> {
-        self.0.get_mut(&Sought::new(name))
+        self.map.get_mut(&Sought::new(name))
     }
     pub(super) fn contains(&self, name: &[u8]) -> bool {
         self.get(name).is_some()
     }
-    /// What was there before comes back.
-    pub(super) fn insert(&mut self, name: &[u8], value: V) -> Option<V> {
-        match self.get_mut(name) {
-            Some(held) => Some(std::mem::replace(held, value)),
-            None => self.0.insert(Name { digest: digest(name), bytes: name.into() }, value),
-        }
-    }
-    pub(super) fn remove(&mut self, name: &[u8]) -> Option<V> {
-        self.0.remove(&Sought::new(name))
-    }
     pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], &V)> {
-        self.0.iter().map(|(name, value)| (&*name.bytes, value))
+        self.map.iter().map(|(name, value)| (&*name.bytes, value))
     }
     pub(super) fn names(&self) -> impl Iterator<Item = &[u8]> {
-        self.0.keys().map(|name| &*name.bytes)
+        self.map.keys().map(|name| &*name.bytes)
+    }
+
+    /// All names, beginning with this one.
+    pub(super) fn around<'a>(&'a self, name: &'a [u8]) -> impl Iterator<Item = &'a [u8]> {
+        let all = self.map.range(Sought::new(name)..).chain(self.map.range(..Sought::new(name)));
+        all.map(|(name, _)| &*name.bytes)
+    }
+
+    /// The values of the names with this result of [`digest_bytes`].
+    pub(super) fn with_digest(&self, digest: u64) -> impl Iterator<Item = &V> {
+        let near = self.map.range(Sought(shortened(digest), &[])..);
+        near.take_while(move |(name, _)| name.digest == shortened(digest))
+            .filter(move |(name, _)| digest_bytes(&name.bytes) == digest)
+            .map(|(_, value)| value)
     }
 
     /// Visits `count` elements from a cursor on, and more if their digests are the same; the next
@@ -108,7 +149,7 @@ impl<V: Clone> Table<V> {
         mut visit: impl FnMut(&'a [u8], &'a V),
     ) -> u64 {
         let mut last = 0;
-        for (k, (name, value)) in self.0.range(Sought(from, &[])..).enumerate() {
+        for (k, (name, value)) in self.map.range(Sought(from, &[])..).enumerate() {
             if k >= count && name.digest != last {
                 return name.digest;
             }
@@ -121,10 +162,10 @@ impl<V: Clone> Table<V> {
     /// An element, by a random number.
     pub(super) fn pick(&self, random: u64) -> Option<(&[u8], &V)> {
         let found = if self.len() <= SHORT {
-            self.0.iter().nth((random % self.len().max(1) as u64) as usize)
+            self.map.iter().nth((random % self.len().max(1) as u64) as usize)
         } else {
             let from = Sought((random >> UNUSED_BITS) + 1, &[]);
-            self.0.range(from..).chain(self.0.iter()).nth((random % NEAR) as usize)
+            self.map.range(from..).chain(self.map.iter()).nth((random % NEAR) as usize)
         };
         found.map(|(name, value)| (&*name.bytes, value))
     }

@@ -1,10 +1,12 @@
 //! What Redis says to the same requests.
 
 use super::*;
+use std::collections::BTreeSet;
 
 mod any;
 mod blocked;
 mod limits;
+mod memory;
 mod pieces;
 mod replies;
 mod sorted;

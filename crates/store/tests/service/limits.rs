@@ -57,9 +57,9 @@ fn idle_clients_do_not_keep_replicas_and_health_checks_out() {
     cluster.replicas[2] = cluster.replica(2);
     assert_eq!(answer(addresses[2], "STRLEN key"), ":5");
     assert!(answer(addresses[0], "GET /health HTTP/1.0\r\n").contains("200"));
-    let mut waiting = Client::new(addresses[0], now() + PATIENCE).expect("the system takes it");
+    assert_eq!(answer(addresses[0], "PING"), "-ERR max number of clients reached");
     drop(idle);
-    assert_eq!(waiting.ask("PING").as_deref(), Some("+PONG"));
+    wait_until("it takes clients again", || answer(addresses[0], "PING") == "+PONG");
 }
 
 #[test]

@@ -16,6 +16,7 @@ mod fuzzed;
 mod hostile;
 mod leaders;
 mod limits;
+mod memory;
 mod monitoring;
 mod moves;
 mod operate;

@@ -64,6 +64,12 @@ impl ReadQueue {
             || self.barriers.requested > self.barriers.passed
     }
 
+    /// The length of all that waits.
+    #[inline]
+    pub(crate) fn bytes(&self) -> usize {
+        self.fresh.len() + self.asked.len() + self.held.len()
+    }
+
     /// Whether one waits for the present question.
     #[inline]
     pub(super) fn is_asking(&self) -> bool {

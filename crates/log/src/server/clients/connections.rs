@@ -1,6 +1,7 @@
 //! The connections of a server, and the limits on each client's requests in flight.
 
 use super::freshness::Freshness;
+use super::input::{DenialReports, InputTotal};
 use super::sessions::SessionPool;
 use crate::cluster::Credentials;
 use crate::machine::InnerMachine;
@@ -21,6 +22,8 @@ const UNKNOWN: usize = 32 * 1024;
 /// With so many bytes of commands waiting, no client is read from until half of them have gone.
 /// That is enough for the log to be busy; more would only wait longer.
 pub(crate) const WAITING: usize = 1 << 20;
+/// The same for reads, which wait for a majority outside of the log.
+pub(crate) const WAITING_READS: usize = 16 << 20;
 
 /// What is at the other end of a connection.
 pub(crate) enum Connection<C> {
@@ -35,6 +38,8 @@ pub(crate) enum Connection<C> {
     Caller { trust: Trust, credentials: Option<Box<Credentials>>, freshness: Freshness },
     /// A replica that this one has called: its answers are believed.
     Called,
+    /// A client that is being disconnected.
+    Denied,
 }
 
 impl<C> Connection<C> {
@@ -60,6 +65,8 @@ pub(crate) struct Flow {
     pub(crate) is_held: bool,
     /// It waits for something besides answers.
     pub(crate) waits: bool,
+    /// How many bytes it has sent that are not submitted, as of its last read.
+    pub(crate) input: usize,
 }
 
 impl Flow {
@@ -79,6 +86,7 @@ impl Flow {
             served_at: 0,
             is_held: false,
             waits: false,
+            input: 0,
         }
     }
 
@@ -106,7 +114,11 @@ pub(crate) struct Connections<C> {
     pub(crate) held: Vec<ClientId>,
     /// More than [`WAITING`] bytes waited, and half of them still do.
     pub(crate) is_full: bool,
-    /// What is to be sent.
+    pub(crate) input: InputTotal,
+    pub(crate) denials: DenialReports,
+    /// What is to be sent before the answers of this turn.
+    pub(crate) early: Vec<(ClientId, Vec<u8>)>,
+    /// What is to be sent after them.
     pub(crate) out: Vec<(ClientId, Vec<u8>)>,
     /// Which connections are to be closed.
     pub(crate) hang_up: Vec<ClientId>,
@@ -122,6 +134,9 @@ impl<C> Default for Connections<C> {
             sessions: SessionPool::default(),
             held: vec![],
             is_full: false,
+            input: InputTotal::default(),
+            denials: DenialReports::default(),
+            early: vec![],
             out: vec![],
             hang_up: vec![],
             overflow: vec![],
@@ -146,13 +161,15 @@ impl<C> Connections<C> {
         matches!(self.all.get(&client), Some(Connection::Caller { freshness, .. }) if freshness.is_stale())
     }
 
-    /// Notes which connections are beyond the limit of clients, and keeps those of replicas.
+    /// Notes which connections are beyond the limit of clients, and keeps those of replicas and
+    /// operators.
     #[inline]
     pub(crate) fn update_overflow(&mut self, clients: &mut impl Network) {
-        let is_replica = |client: &&ClientId| {
-            matches!(self.all.get(client), Some(Connection::Caller { credentials: Some(_), .. }))
+        let is_trusted = |client: &&ClientId| match self.all.get(client) {
+            Some(Connection::Caller { trust, .. }) => trust.is_established(),
+            _ => false,
         };
-        self.overflow.iter().filter(is_replica).for_each(|client| clients.keep(*client));
+        self.overflow.iter().filter(is_trusted).for_each(|client| clients.keep(*client));
         self.overflow.clear();
         self.overflow.extend(clients.overflow());
     }
@@ -175,7 +192,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Reads again from clients that were held, once half of what they may have under way is
     /// answered. The one that was served longest ago goes first: a few may fill all there is.
     pub(crate) fn listen_again(&mut self, clients: &mut impl Network) {
-        if self.replica.waiting() > WAITING / 2 {
+        let has_reads = self.connections.is_full && self.replica.reads.bytes() > WAITING_READS / 2;
+        if self.replica.waiting() > WAITING / 2 || has_reads {
             return;
         }
         let Connections { all, held, is_full, .. } = &mut self.connections;

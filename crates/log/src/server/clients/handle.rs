@@ -14,6 +14,7 @@ use crate::server::{Figures, ReplicaHandle, Wake};
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
 use heardof_net::ClientId;
+use std::any::Any;
 use std::net::SocketAddr;
 
 /// The replica as one client sees it, for the time of a call.
@@ -61,7 +62,9 @@ impl<'a> ServerState<'a> {
 #[derive(Default)]
 pub(crate) struct Calls {
     /// What the client is sent at once.
-    pub(crate) said: Vec<u8>,
+    pub(crate) said: Vec<Vec<u8>>,
+    /// All commands of the client were answered when that began, so it precedes the next answers.
+    pub(crate) is_early: bool,
     /// The client has sent a command that is too long.
     pub(crate) refused: bool,
     /// Which other clients wait no longer.
@@ -103,8 +106,12 @@ impl<S: InnerMachine> ReplicaHandle for Handle<'_, S> {
     fn read_applied(&mut self, read: &[u8]) {
         self.replica.read_applied(read);
     }
+    fn view(&self) -> Option<&dyn Any> {
+        self.replica.machine().view()
+    }
     fn say(&mut self, bytes: &[u8]) {
-        self.calls.said.extend_from_slice(bytes);
+        self.calls.is_early |= self.flow.open == 0;
+        self.calls.said.push(bytes.to_vec());
     }
     fn leads(&self) -> bool {
         self.replica.leader() == self.me

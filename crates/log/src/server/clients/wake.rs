@@ -27,7 +27,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(crate) fn wake(&mut self, client: ClientId, why: Wake) {
         let Server { replica, protocol, me, disk, waiting, health, .. } = self;
         let state = ServerState::of(disk.as_ref(), &self.connections, health);
-        let Connections { all, out, .. } = &mut self.connections;
+        let Connections { all, early, out, .. } = &mut self.connections;
         let Some(Connection::Client(connection, flow)) = all.get_mut(&client) else { return };
         let mut handle = Handle {
             replica,
@@ -41,8 +41,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             calls: Calls::default(),
         };
         protocol.wake(connection, why, &mut handle);
-        let Calls { said, .. } = handle.calls;
-        if !said.is_empty() {
+        let Calls { said, is_early, .. } = handle.calls;
+        let out = if is_early { early } else { out };
+        for said in said {
             self.stopwatch.meters().errors.add(protocol.is_error(&said).into());
             out.push((client, said));
         }

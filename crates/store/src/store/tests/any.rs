@@ -124,6 +124,31 @@ const SHAPES: &[&str] = &[
     "DEBUG QUICKLIST-PACKED-THRESHOLD 1",
 ];
 
+pub(super) fn random_request(
+    next: &mut dyn FnMut(usize) -> usize,
+    step: u64,
+) -> Vec<&'static [u8]> {
+    let command = &COMMANDS[next(COMMANDS.len())];
+    // There is to be something.
+    if matches!(command.name, "FLUSHALL" | "FLUSHDB") && next(50) > 0 {
+        return random_request(next, step);
+    }
+    let count =
+        usize::from(command.words.unsigned_abs()) - 1 + if command.words < 0 { next(5) } else { 0 };
+    // The first words are keys, mostly.
+    let arguments =
+        (0..count).map(|k| WORDS[if k == 0 && next(4) > 0 { next(5) } else { next(WORDS.len()) }]);
+    let mut words: Vec<&[u8]> =
+        [command.name].into_iter().chain(arguments).map(str::as_bytes).collect();
+    if step % 4 == 0 {
+        words = SHAPES[next(SHAPES.len())]
+            .split(' ')
+            .map(|word| if word == "?" { WORDS[next(5)] } else { word }.as_bytes())
+            .collect();
+    }
+    words
+}
+
 #[test]
 #[ignore = "slow"]
 fn whatever_clients_say_replicas_stay_the_same() {
@@ -134,24 +159,7 @@ fn whatever_clients_say_replicas_stay_the_same() {
     // A replica with a tiny limit for replies must keep the same state.
     let (mut limited, limit) = (Store::default(), 16);
     for step in 0..200_000_u64 {
-        let command = &COMMANDS[next(COMMANDS.len())];
-        // There is to be something.
-        if matches!(command.name, "FLUSHALL" | "FLUSHDB") && next(50) > 0 {
-            continue;
-        }
-        let count = usize::from(command.words.unsigned_abs()) - 1
-            + if command.words < 0 { next(5) } else { 0 };
-        // The first words are keys, mostly.
-        let arguments = (0..count)
-            .map(|k| WORDS[if k == 0 && next(4) > 0 { next(5) } else { next(WORDS.len()) }]);
-        let mut words: Vec<&[u8]> =
-            [command.name].into_iter().chain(arguments).map(str::as_bytes).collect();
-        if step % 4 == 0 {
-            words = SHAPES[next(SHAPES.len())]
-                .split(' ')
-                .map(|word| if word == "?" { WORDS[next(5)] } else { word }.as_bytes())
-                .collect();
-        }
+        let words = random_request(&mut next, step);
         let name = String::from_utf8_lossy(words[0]).into_owned();
         let (mut request, mut answers) =
             ([&[SEED][..], &(step + 1).to_le_bytes(), &[NEW]].concat(), [vec![], vec![]]);

@@ -10,7 +10,7 @@ const TRANSACTION: &str = "-ERR the transaction was executed, including its writ
                            exceeds the limit of 160 MB and was discarded\r\n";
 
 /// A command for the log, with a seed. Requests that are separated by `;` form a transaction.
-fn command(requests: &str) -> Vec<u8> {
+pub(super) fn command(requests: &str) -> Vec<u8> {
     let mut command = [&[SEED][..], &7_u64.to_le_bytes(), &[NEW]].concat();
     command.extend(requests.contains(';').then_some(TOGETHER));
     for request in requests.split_terminator(';') {

@@ -96,7 +96,7 @@ fn a_command_in_parts_is_done_when_all_have_come() {
         let expected = if k == 3 { "+OK\r\n" } else { "P" };
         assert_eq!([says(&mut store, one), says(&mut store, other)], [expected, expected]);
     }
-    assert_eq!(store.keys.get(b"k").map(|held| held.size()), Some(1032));
+    assert_eq!(store.keys.get(b"k").map(|held| held.size()), Some(1056));
     assert_eq!(store.parts, Parts::default());
     // One that is given up leaves nothing, and what comes too late has one answer.
     let late = parts(3);
