@@ -46,8 +46,10 @@ fn count(bytes: &[u8], range: std::ops::Range<usize>) -> usize {
     if first >= last {
         return range.filter(|at| bit(bytes, *at)).count();
     }
-    let whole: usize =
-        bytes[first / 8..last / 8].iter().map(|byte| byte.count_ones() as usize).sum();
+    let (words, rest) = bytes[first / 8..last / 8].as_chunks::<8>();
+    let words = words.iter().map(|word| u64::from_le_bytes(*word).count_ones());
+    let ones = words.chain(rest.iter().map(|byte| byte.count_ones()));
+    let whole: usize = ones.map(|ones| ones as usize).sum();
     whole + (range.start..first).chain(last..range.end).filter(|at| bit(bytes, *at)).count()
 }
 
@@ -109,11 +111,11 @@ impl Store {
         keys: &[&[u8]],
         out: &mut Reply<'_>,
     ) -> Answer {
-        let combine: fn(u8, u8) -> u8 = match operation {
-            _ if is(operation, "AND") => |a, b| a & b,
-            _ if is(operation, "OR") => |a, b| a | b,
-            _ if is(operation, "XOR") => |a, b| a ^ b,
-            _ if is(operation, "NOT") => |a, _| !a,
+        let combine: fn(&mut [u8], &[u8]) = match operation {
+            _ if is(operation, "AND") => |to, text| merge(to, text, |a, b| a & b),
+            _ if is(operation, "OR") => |to, text| merge(to, text, |a, b| a | b),
+            _ if is(operation, "XOR") => |to, text| merge(to, text, |a, b| a ^ b),
+            _ if is(operation, "NOT") => |to, text| merge(to, text, |a, _| !a),
             _ => return Err(SYNTAX),
         };
         if is(operation, "NOT") && keys.len() != 1 {
@@ -126,13 +128,9 @@ impl Store {
         let mut combined: Bytes = texts[0].to_vec();
         combined.resize(length, 0);
         if is(operation, "NOT") {
-            combined.iter_mut().for_each(|byte| *byte = combine(*byte, 0));
+            combine(&mut combined, &[]);
         }
-        for text in &texts[1..] {
-            let (both, alone) = combined.split_at_mut(text.len());
-            both.iter_mut().zip(*text).for_each(|(byte, other)| *byte = combine(*byte, *other));
-            alone.iter_mut().for_each(|byte| *byte = combine(*byte, 0));
-        }
+        texts[1..].iter().for_each(|text| combine(&mut combined, text));
         out.count(length);
         self.remove(to);
         if length > 0 {
@@ -177,6 +175,13 @@ impl Store {
         }
         Ok(())
     }
+}
+
+/// Combines each byte with that of a text, which continues with zeros.
+fn merge(to: &mut [u8], text: &[u8], combine: impl Fn(u8, u8) -> u8) {
+    let (both, alone) = to.split_at_mut(text.len());
+    both.iter_mut().zip(text).for_each(|(byte, other)| *byte = combine(*byte, *other));
+    alone.iter_mut().for_each(|byte| *byte = combine(*byte, 0));
 }
 
 /// How long a string is at least after `SETBIT` or `BITFIELD` with these words behind the key.

@@ -73,6 +73,23 @@ fn the_last_release_restores_a_backup_of_this_one() {
     assert_eq!(answer(restored.client_addresses[0], "SCARD before"), ":3");
 }
 
+#[test]
+#[ignore = "slow"]
+fn the_last_release_keeps_the_limit_and_replays_no_refused_write() {
+    let Some(earlier) = earlier_store() else { return };
+    let mut cluster = started(STORE, "upgrade-limit", &["--compare", "1"]);
+    let addresses = cluster.client_addresses.clone();
+    assert_eq!(answer(addresses[0], "CONFIG SET maxmemory 1mb"), "+OK");
+    assert!(answer(addresses[0], "SETRANGE refused 2000000 x").starts_with("-OOM"));
+
+    for program in [&earlier, STORE] {
+        (0..3).for_each(|id| replace(&mut cluster, id, program));
+        assert_eq!(answer(addresses[1], "EXISTS refused"), ":0");
+        succeeds(Command::new(STORE).args(["--snapshot", &addresses[1].to_string()]));
+    }
+    assert!(answer(addresses[1], "SETRANGE refused 2000000 x").starts_with("-OOM"));
+}
+
 fn earlier_store() -> Option<String> {
     Some(earlier_program("heardof-store")?.to_str().expect("the path is UTF-8").into())
 }

@@ -127,11 +127,11 @@ const SHAPES: &[&str] = &[
 pub(super) fn random_request(
     next: &mut dyn FnMut(usize) -> usize,
     step: u64,
-) -> Vec<&'static [u8]> {
+) -> Option<Vec<&'static [u8]>> {
     let command = &COMMANDS[next(COMMANDS.len())];
     // There is to be something.
     if matches!(command.name, "FLUSHALL" | "FLUSHDB") && next(50) > 0 {
-        return random_request(next, step);
+        return None;
     }
     let count =
         usize::from(command.words.unsigned_abs()) - 1 + if command.words < 0 { next(5) } else { 0 };
@@ -146,7 +146,7 @@ pub(super) fn random_request(
             .map(|word| if word == "?" { WORDS[next(5)] } else { word }.as_bytes())
             .collect();
     }
-    words
+    Some(words)
 }
 
 #[test]
@@ -159,7 +159,7 @@ fn whatever_clients_say_replicas_stay_the_same() {
     // A replica with a tiny limit for replies must keep the same state.
     let (mut limited, limit) = (Store::default(), 16);
     for step in 0..200_000_u64 {
-        let words = random_request(&mut next, step);
+        let Some(words) = random_request(&mut next, step) else { continue };
         let name = String::from_utf8_lossy(words[0]).into_owned();
         let (mut request, mut answers) =
             ([&[SEED][..], &(step + 1).to_le_bytes(), &[NEW]].concat(), [vec![], vec![]]);

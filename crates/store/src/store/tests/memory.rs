@@ -90,7 +90,7 @@ fn run(seed: u64, steps: u64) {
     for now in 1..steps {
         let (mut requests, mut allowance, mut is_exact) = (vec![], 0, true);
         for _ in 0..=next(5) {
-            let mut words = random_request(&mut next, now);
+            let Some(mut words) = random_request(&mut next, now) else { continue };
             if next(2) == 0 {
                 let shape = SHAPES[next(SHAPES.len())];
                 let word = |word| match word {
