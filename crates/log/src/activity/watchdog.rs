@@ -104,11 +104,11 @@ impl Watchdog {
                 events.emit(&with_place(Event::info("hang_ended"), ended));
             }
             if let Some(hang) = hang {
-                let mut event = with_place(Event::warn("hang"), hang);
+                let mut event = with_place(Event::warn("hang"), hang).with("why", hang);
                 if let (Hang::Command { .. }, Some(Call::Apply(position))) = (hang, call) {
                     event = event.with("slot", position.slot);
                 }
-                events.emit(&event.with("why", hang));
+                events.emit(&event);
             }
             if let (Some(Hang::Command { .. }), Some(Call::Apply(position))) = (hang, call) {
                 stored = activity.unfinished.record(position, &|| activity.sample() == call);
