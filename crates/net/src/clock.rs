@@ -24,15 +24,31 @@ pub fn unix_time() -> u64 {
         .map_or(0, |since| since.as_millis() as u64)
 }
 
-/// Nanoseconds of a clock that measures leases.
+/// Nanoseconds since the boot, by a clock that no time service slews. It measures leases.
+#[cfg(target_os = "linux")]
+pub fn steady_time() -> u64 {
+    let time = rustix::time::clock_gettime(rustix::time::ClockId::MonotonicRaw);
+    time.tv_sec as u64 * 1_000_000_000 + time.tv_nsec as u64
+}
+
+/// Nanoseconds since the first call, by the monotonic clock. It measures leases.
+#[cfg(not(target_os = "linux"))]
 pub fn steady_time() -> u64 {
     static START: std::sync::LazyLock<Instant> = std::sync::LazyLock::new(now);
     now().duration_since(*START).as_nanos() as u64
 }
 
-/// A number that two processes share only if they have the same [`steady_time`].
+/// A number that two processes share only if they have the same [`steady_time`]; `None` where the
+/// system does not tell.
 pub fn boot_id() -> Option<u64> {
-    None
+    if !cfg!(target_os = "linux") {
+        return None;
+    }
+
+    let mut id = std::fs::read("/proc/sys/kernel/random/boot_id").ok()?;
+    // A time namespace shifts the clock.
+    id.extend(std::fs::read("/proc/self/timens_offsets").unwrap_or_default());
+    Some(heardof_core::value::digest_bytes(&id))
 }
 
 /// A moment of the monotonic clock by which a blocking operation has to end.
