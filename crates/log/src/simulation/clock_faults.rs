@@ -40,6 +40,11 @@ impl World {
     /// Checks the time of a replica that has just worked.
     pub(super) fn judge_time(&self, host: usize) {
         let executed = TIMED.take();
+        if self.guest.is_some() {
+            // The time goes to the user's state, and not always to the ledger.
+            return;
+        }
+
         let (now, machine) = (self.now(), &self.hosts[host].machine);
         let (view, mut oracle) = (machine.view.borrow(), self.oracle.borrow_mut());
         let has_bound = self.orderings.is_empty() || oracle.leases.are_links_quick;
