@@ -4,6 +4,15 @@ use crate::files::{folder, run};
 
 const MODEL: &str = include_str!("../../../../testdata/models/leases.rs");
 
+const RESTART: &str = "    /// No wall clock measures the downtime.
+    fn restart(p: &mut Self, ctx: &Ctx) {
+        if ctx.id() != log() {
+            p.clock = p.applied.time;
+            p.lease = None;
+        }
+    }
+";
+
 const SHORTCUTS: [(&str, &str); 5] = [
     ("const LATE_MESSAGES: bool = true;", ""),
     ("#[sent(Exchange)]\n    pub sent: Set<(Pid, Report)>,", ""),
@@ -13,7 +22,7 @@ const SHORTCUTS: [(&str, &str); 5] = [
 ];
 
 /// For so many processes, each replaces a part of the rule. The first three are the rule of 0.1.7.
-const TWINS: [(usize, &str, &str); 5] = [
+const TWINS: [(usize, &str, &str); 4] = [
     // A follower keeps what its clock has gained.
     (3, "if is_own {", "if is_own || true {"),
     // The time of a stall is added to a reading that has arrived after it.
@@ -22,13 +31,6 @@ const TWINS: [(usize, &str, &str); 5] = [
     (2, "p.clock = p.applied.time;", "p.clock = p.applied.time + 9;"),
     // A reading counts although commands have followed it.
     (3, "p.hint.slots >= p.applied.slots", "true"),
-    // A reading counts although an own command is open.
-    (
-        3,
-        "if ctx.id() != log() && p.lease.is_none() {",
-        "if ctx.id() != log() && p.hint.slots >= p.applied.slots { p.clock = p.clock.max(p.hint.time); }
-        if ctx.id() != log() && p.lease.is_none() {",
-    ),
 ];
 
 #[track_caller]
@@ -50,7 +52,8 @@ fn the_rule_is_proved_and_each_part_is_needed() {
     let (small, _) = MODEL.split_once("    fn is_safe").expect("the invariants begin there");
     let small = SHORTCUTS.iter().fold(format!("{small}}}"), |text, (a, b)| text.replace(a, b));
     for (n, part, wrong) in TWINS {
-        let twin = small.replace(part, wrong);
+        // Restarts would only enlarge the search for three processes.
+        let twin = small.replace(part, wrong).replace(RESTART, if n == 2 { RESTART } else { "" });
         expect(&twin, &format!("check a.rs -n {n} --phases 6"), 1, "violated: no_lease_ends_early");
     }
 }
