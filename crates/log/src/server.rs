@@ -324,6 +324,11 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         self.health.is_ready
     }
 
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) fn is_fetching(&self) -> bool {
+        self.catch_up.is_fetching()
+    }
+
     /// Whether its state has reached the last segment that it has started.
     #[cfg(any(test, feature = "testing"))]
     pub(crate) fn keeps_its_segment(&self) -> bool {

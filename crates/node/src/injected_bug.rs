@@ -101,6 +101,8 @@ heardof_core::bugs! {
     FlowUncontrolled "flow-uncontrolled",
     /// No frame is relayed around a link that is down.
     NeverRelays "never-relays",
+    /// A link that has worked once is never dialled again, however long it carries nothing.
+    DeadLinkKept "dead-link-kept",
     /// A reply leaves although the rounds before it are deferred.
     SyncSkipped "sync-skipped",
     /// Frames leave while the entries of the journal are being written.

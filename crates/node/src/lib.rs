@@ -89,6 +89,7 @@ mod premature;
 pub mod proof;
 pub mod proposer;
 mod quorums;
+pub mod redial;
 mod resources;
 mod screen;
 mod send_queues;

@@ -13,7 +13,7 @@ mod volume;
 
 pub use crate::keys::of as keys_of;
 pub use delays::Delays;
-pub use network::{Cut, End, Input, Network, Ports, Sender, Socket, Weather};
+pub use network::{Cut, DeadPorts, End, Input, Network, Ports, Sender, Socket, Weather};
 pub use random::Random;
 pub use resources::{Conditions, Limits, Usage};
 pub use volume::{Content, Mount, SECTOR, SyncFault, Volume};

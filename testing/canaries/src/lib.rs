@@ -210,7 +210,7 @@ fn shows(bug: Bug) -> Canary {
 pub const OF_RESOURCES: [Bug; 2] = [Bug::StallsIgnored, Bug::FlowUncontrolled];
 
 /// The same for those that show only when these limits change.
-pub const OF_AVAILABILITY: [Bug; 2] = [Bug::NeverProbes, Bug::SlowestSetsPace];
+pub const OF_AVAILABILITY: [Bug; 3] = [Bug::NeverProbes, Bug::SlowestSetsPace, Bug::DeadLinkKept];
 
 /// The bugs of the node that only a runtime has. `runtime-canaries` looks for them beside a faulty
 /// member.

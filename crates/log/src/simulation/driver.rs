@@ -74,6 +74,8 @@ pub(super) struct Machine {
     pub(super) flaw: SharedFlaw,
     /// Its replica has frozen its algorithm for a forced seal.
     pub(super) is_frozen: Cell<bool>,
+    /// Its replica takes the state of another one.
+    pub(super) is_fetching: Cell<bool>,
     /// It leads in a segment, and delays the frames for a follower.
     pub(super) holds_rounds: Cell<bool>,
     /// Set to get a snapshot of the state machine after the next turn.
@@ -246,6 +248,7 @@ impl<S: InnerMachine, F: Protocol> Process<'_, '_, S, F> {
         let service = &mut *self.serving.app;
         let recorded = service.recorded.as_mut().map(std::mem::take).unwrap_or_default();
         machine.is_frozen.set(service.is_frozen());
+        machine.is_fetching.set(service.server.is_fetching());
         machine.holds_rounds.set(service.holds_rounds());
         if let Some(why) = service.failure.take().filter(|_| !oracle.borrow().seals.allows_failures)
         {

@@ -11,7 +11,7 @@ use super::world::{Crash, Host, Shape, World};
 use super::{MS, TIMEOUT};
 use crate::Ordering;
 use crate::platform::environment::lock;
-use heardof_sim::platform::{Cut, Random, Weather};
+use heardof_sim::platform::{Cut, DeadPorts, Random, Weather};
 
 const MAX_MEMBERS: usize = 6;
 const FAULTS_PER_RUN: u64 = 5;
@@ -23,6 +23,7 @@ const SEEDS_PER_MISPLACEMENT: u64 = 21;
 #[derive(Clone, Copy, Debug)]
 enum Fault {
     Weather,
+    DeadConnections,
     Pause,
     Crash,
     CrashAll,
@@ -50,6 +51,7 @@ enum Fault {
 const IN_MEMORY: &[Fault] = &[
     Fault::Weather,
     Fault::Weather,
+    Fault::DeadConnections,
     Fault::Pause,
     Fault::LoseData,
     Fault::LoseData,
@@ -63,6 +65,7 @@ const ON_DISK: &[Fault] = {
         Weather,
         Weather,
         Weather,
+        DeadConnections,
         Pause,
         Crash,
         Crash,
@@ -140,6 +143,24 @@ impl World {
         self.network.borrow_mut().weather = weather;
     }
 
+    /// The open connections to one member or to all die silently, perhaps while it fetches a state.
+    fn kill_connections(&mut self, host: usize, may_stay_behind: bool) {
+        if may_stay_behind && self.random.one_in(3) {
+            self.make_whole();
+            self.leave_behind(host, Crash::Process);
+            self.task_delay = TIMEOUT;
+            self.start(host);
+            if self.run_until(10 * TIMEOUT, |world| world.hosts[host].machine.is_fetching.get()) {
+                self.count("dead connections in a transfer");
+            }
+        }
+
+        self.count("dead connections");
+        let hosts = if self.random.one_in(2) { vec![host] } else { self.members() };
+        let ports = DeadPorts::draw(&mut self.random);
+        self.network.borrow_mut().kill_connections(&hosts, ports);
+    }
+
     fn crash_and_restart(&mut self, hosts: &[usize]) {
         for _ in 0..self.random.pick(&[1, 1, 1, 3]) {
             let crash = self.random.pick(&[Crash::Process, Crash::Power, Crash::Power]);
@@ -202,6 +223,10 @@ impl World {
         let has_lost_data = members.iter().any(|host| !self.hosts[*host].view().votes);
         match fault {
             Fault::Weather => self.change_weather(),
+            Fault::DeadConnections => {
+                let may_stay_behind = self.shape.has_disks && members.len() >= 3 + *pending_removals;
+                self.kill_connections(host, may_stay_behind)
+            }
             Fault::Pause => self.hosts[host]
                 .machine
                 .blocked_until

@@ -19,6 +19,7 @@ fn random_runs_lose_no_acknowledged_write() {
         "writes",
         "reads",
         "rounds replayed",
+        "dead connections",
         "joins",
         "removals",
         "crashes of joiners",

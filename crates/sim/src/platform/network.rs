@@ -1,8 +1,12 @@
 //! The simulated network. Frames with votes may be lost, duplicated, damaged and reordered.
 //! Connections deliver their bytes in order, or break. Both share the bandwidth of a limited link.
+//!
+//! Open connections can also die silently, while new ones work. For frames, the network then applies
+//! the [`Redial`] of the real transport.
 
 use super::{Limits, MS, Random};
 use heardof_core::Pid;
+use heardof_node::redial::{Redial, Step};
 use std::collections::BTreeMap;
 
 /// A connection breaks when its bytes are held up for longer than this.
@@ -29,6 +33,24 @@ pub enum Cut {
     Flap(usize),
     /// What is sent to one host arrives at the end, all at once.
     Clog(usize),
+}
+
+/// The ports at which connections die.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum DeadPorts {
+    /// Those of the frames.
+    Peers,
+    /// The client addresses, as far as other hosts have called there.
+    Clients,
+    /// Both.
+    All,
+}
+
+impl DeadPorts {
+    /// Any of them.
+    pub fn draw(random: &mut Random) -> DeadPorts {
+        random.pick(&[DeadPorts::Peers, DeadPorts::Clients, DeadPorts::All])
+    }
 }
 
 /// How the network behaves. Shares are in hundredths.
@@ -90,6 +112,8 @@ pub struct Socket {
     /// The other end has closed, or cannot be reached.
     pub is_broken: bool,
     is_closed: bool,
+    /// Nothing arrives here any more, not even the end.
+    is_dead: bool,
     /// When the last bytes that are on their way here arrive.
     arrives_at: u64,
 }
@@ -171,6 +195,8 @@ pub struct Network {
     /// The senders and receivers between which nothing passes, and what their connections hold back.
     broken: Vec<(usize, usize)>,
     parked: Vec<(End, Packet)>,
+    /// The senders and receivers whose frames use a dead connection.
+    dead_lines: BTreeMap<(usize, usize), Redial>,
     /// The hosts without power, each with the remote ends that do not know that they are broken.
     powerless: BTreeMap<usize, Vec<End>>,
     /// By sender and receiver.
@@ -178,6 +204,13 @@ pub struct Network {
     /// By time of arrival, and then in the order of sending.
     packets: BTreeMap<(u64, u64), Packet>,
     count: u64,
+}
+
+/// Whether frames on this way use the new connections of `caller`, to one callee or to all. A callee
+/// with the higher number may keep its own call.
+fn is_replaced((from, to): (usize, usize), caller: usize, callee: Option<usize>) -> bool {
+    let is_called = |host| callee.is_none_or(|callee| callee == host);
+    from == caller && is_called(to) || to == caller && is_called(from) && from < caller
 }
 
 impl Network {
@@ -246,6 +279,7 @@ impl Network {
     pub fn listen(&mut self, host: usize) {
         self.count += 1;
         self.ports.insert(host, Ports { server: Some(self.count), inbox: vec![] });
+        self.dead_lines.retain(|(from, to), _| !is_replaced((*from, *to), host, None));
     }
 
     /// The server of a host has ended. Connections that it has not looked at yet end with it.
@@ -269,6 +303,39 @@ impl Network {
         for (to, packet) in std::mem::take(&mut self.parked) {
             self.transmit(to, packet);
         }
+    }
+
+    /// The proxies of these hosts stop forwarding on their open connections, and close none.
+    pub fn kill_connections(&mut self, hosts: &[usize], ports: DeadPorts) {
+        if ports != DeadPorts::Peers {
+            for [caller, callee] in self.sockets.as_chunks_mut::<2>().0 {
+                if caller.host.is_some() && callee.host.is_some_and(|host| hosts.contains(&host)) {
+                    caller.is_dead = true;
+                    callee.is_dead = true;
+                }
+            }
+        }
+
+        if ports != DeadPorts::Clients {
+            for &host in hosts.iter().filter(|host| self.ports.contains_key(host)) {
+                let ways = self.ports.keys().flat_map(|&other| [(host, other), (other, host)]);
+                ways.for_each(|way| _ = self.dead_lines.entry(way).or_default());
+            }
+        }
+    }
+
+    /// Whether a frame is lost in a dead connection, although a new one would reach its receiver.
+    fn uses_dead_line(&mut self, from: usize, to: usize) -> bool {
+        let Some(redial) = self.dead_lines.get_mut(&(from, to)) else { return false };
+        redial.note_question(self.now);
+
+        let step = redial.review(self.now, 0);
+        match step {
+            Step::Keep => {}
+            Step::Probe => redial.note_probe_answer(self.now),
+            Step::Replace => self.dead_lines.retain(|way, _| !is_replaced(*way, from, Some(to))),
+        }
+        step != Step::Replace
     }
 
     /// From now on the host neither resets nor refuses a connection.
@@ -297,7 +364,7 @@ impl Network {
             (Some(until), Some((_, Cut::Clog(_)))) => until,
             _ => return,
         };
-        if self.is_full((host, to)) {
+        if self.is_full((host, to)) || self.uses_dead_line(host, to) {
             return;
         }
 
@@ -367,6 +434,10 @@ impl Network {
 
     /// Sends a packet after all earlier ones to the same end.
     fn transmit(&mut self, to: End, packet: Packet) {
+        if self.sockets[to].is_dead {
+            return;
+        }
+
         let mut at = self.now + MS / 50;
         if let (Some(sender), Some(receiver)) = (self.sockets[to ^ 1].host, self.sockets[to].host) {
             if self.broken.contains(&(sender, receiver)) {

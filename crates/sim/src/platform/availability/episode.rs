@@ -4,12 +4,12 @@
 use super::cluster::Death;
 use super::links::Shape;
 use crate::platform::resources::{SECOND, magnitude};
-use crate::platform::{MS, Random};
+use crate::platform::{DeadPorts, MS, Random};
 use std::fmt;
 use std::time::Duration;
 
 /// What a large sample of runs covers.
-pub const EVENTS: [&str; 20] = [
+pub const EVENTS: [&str; 21] = [
     "idle times",
     "single stalls",
     "repeated stalls",
@@ -22,6 +22,7 @@ pub const EVENTS: [&str; 20] = [
     "slow leaders",
     "slow members",
     "blocked peer ports",
+    "dead connections",
     "lost majorities",
     "deaths during an episode",
     "deaths after an episode",
@@ -96,6 +97,11 @@ pub(super) enum Trouble {
     BlockedPorts {
         members: Vec<usize>,
         lasts: Span,
+    },
+    /// The open connections of these members silently stop forwarding.
+    DeadConnections {
+        members: Vec<usize>,
+        ports: DeadPorts,
     },
     LostMajority {
         members: Vec<usize>,
@@ -176,7 +182,8 @@ impl Trouble {
 
         match random.below(16) {
             0 => Trouble::Idle { lasts: Span::draw(random, 100 * MS, 4 * SECOND, 90 * SECOND) },
-            1..=4 => Trouble::Stall { members, lasts, times },
+            1..=3 => Trouble::Stall { members, lasts, times },
+            4 => Trouble::DeadConnections { members, ports: DeadPorts::draw(random) },
             5 => Trouble::Pause { members, lasts },
             6 | 7 => Trouble::PauseInSync { members, lasts },
             8 => {
@@ -232,7 +239,8 @@ impl Trouble {
             Trouble::SlowCommands { cost, times, .. } => times * cost.0,
             Trouble::Ramp { peak, hang, .. } => 5 * peak.0 + hang.map_or(0, |hang| hang.0),
             Trouble::SlowMember { sync, .. } => 20 * sync.0,
-            Trouble::BrokenLinks { .. }
+            Trouble::DeadConnections { .. }
+            | Trouble::BrokenLinks { .. }
             | Trouble::FlappingLinks { .. }
             | Trouble::Distance { .. }
             | Trouble::RareSlowSyncs { .. } => 5 * SECOND,
@@ -254,6 +262,7 @@ impl Trouble {
             Trouble::SlowMember { target: Target::Leader, .. } => "slow leaders",
             Trouble::SlowMember { .. } => "slow members",
             Trouble::BlockedPorts { .. } => "blocked peer ports",
+            Trouble::DeadConnections { .. } => "dead connections",
             Trouble::LostMajority { .. } => "lost majorities",
             Trouble::BrokenLinks { shape: Shape::Star, .. } => "stars",
             Trouble::BrokenLinks { .. } => "broken links",
@@ -277,6 +286,7 @@ impl Trouble {
             Trouble::Ramp { .. } => "dying-disk",
             Trouble::SlowMember { .. } => "slow-member",
             Trouble::BlockedPorts { .. } => "peer-ports-blocked",
+            Trouble::DeadConnections { .. } => "dead-flows",
             Trouble::LostMajority { .. } => "no-majority",
             Trouble::BrokenLinks { shape: Shape::Star, .. } => "star",
             Trouble::BrokenLinks { .. } => "partial",

@@ -8,13 +8,15 @@ use super::episode::{Disks, Episode, Kill, Moment, Span, Target, Trouble};
 use super::judge::{Command, Judge, READINESS_TIME, UNANSWERED_TIME};
 use super::present::{Member, NOTICE_STEPS, RESTART_TIME, step};
 use crate::platform::resources::{MEDIAN_STEPS, SECOND};
-use crate::platform::{Limits, MS, Random};
+use crate::platform::{DeadPorts, Limits, MS, Random};
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 const MAX_EPISODES: u64 = 3;
 /// The stall by which a pause meets a process in its sync.
 const SHORT_STALL: u64 = 40 * MS;
+/// The members may take so long to replace dead connections.
+const REDIAL_TIME: u64 = 3 * SECOND;
 /// A ramp doubles the time of a sync so often, and each level lasts so many syncs.
 const RAMP_DOUBLINGS: u32 = 4;
 const SYNCS_PER_LEVEL: u64 = 3;
@@ -191,6 +193,7 @@ impl Script<'_> {
                 self.wait_in_outage(lasts);
                 self.set_blocked_ports(&[]);
             }
+            Trouble::DeadConnections { members, ports } => self.kill_connections(&members, ports),
             Trouble::LostMajority { members, death, lasts } => {
                 members.iter().for_each(|member| self.kill(*member, death));
                 self.wait_in_outage(lasts);
@@ -330,6 +333,18 @@ impl Script<'_> {
 
         self.judge.present.members.iter_mut().for_each(|member| member.is_port_blocked = false);
         members.iter().for_each(|member| self.leave_behind(*member).is_port_blocked = true);
+    }
+
+    /// Begins a write at each member, which meets the dead connections.
+    fn kill_connections(&mut self, members: &[usize], ports: DeadPorts) {
+        self.note_change(format_args!("the connections of {members:?} die: {ports:?}"));
+        self.judge.cluster.network().borrow_mut().kill_connections(members, ports);
+
+        let present = &mut self.judge.present;
+        present.excused_until = present.excused_until.max(present.now + REDIAL_TIME);
+        members.iter().for_each(|member| _ = self.leave_behind(*member));
+        self.judge.present.alive().into_iter().for_each(|member| self.judge.probe(member));
+        self.wait(REDIAL_TIME);
     }
 
     fn kill(&mut self, member: usize, death: Death) {
