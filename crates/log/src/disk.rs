@@ -15,6 +15,7 @@ mod contents;
 mod files;
 mod journal_file;
 mod load;
+mod loss;
 mod offline;
 mod sizes;
 mod snapshots;
@@ -96,7 +97,8 @@ pub struct Disk {
     pub(crate) has_synced: bool,
     /// How often the disk was full.
     pub full: u64,
-    _lock: Lock,
+    lock: Lock,
+    is_lost: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -207,7 +209,8 @@ impl Disk {
             stored_slots: 0,
             has_synced: false,
             full: 0,
-            _lock: lock,
+            lock,
+            is_lost: false,
         };
         Ok((disk, loaded))
     }
@@ -374,7 +377,10 @@ impl Disk {
         replica: &mut Replica<S>,
         now: u64,
     ) -> Result<Resumed, NetError> {
-        self.write_and_compact(replica, now).map_err(|error| self.storage_error(error))
+        self.write_and_compact(replica, now).or_else(|error| {
+            // A lost directory explains the error, and is no reason to exit.
+            if self.notice_loss() { Ok(vec![]) } else { Err(self.storage_error(error)) }
+        })
     }
 
     fn write_and_compact<S: InnerMachine>(
@@ -433,6 +439,9 @@ impl Disk {
             replica.commit_storage();
         }
         if let Some(job) = self.snapshots.job.take_if(|job| job.is_finished()) {
+            if self.notice_loss() {
+                return Ok(vec![]);
+            }
             let ended = self.end_snapshot(job, replica);
             self.snapshots.lacks_space = ended.as_ref().is_err_and(is_full);
             match ended {

@@ -38,6 +38,8 @@ heardof_core::bugs! {
     RivalAccepted "rival-accepted",
     /// A link that has reached another process, or carries nothing, is never dialled again.
     WrongCalleeKept "wrong-callee-kept",
+    /// A replica goes on when its data directory is deleted or covered.
+    LostDirectoryUnnoticed "lost-directory-unnoticed",
     /// A member stands for election as soon as it has lost the leader itself.
     StandsAlone "stands-alone",
     /// A member that lacks the leader or a majority uses no relay.

@@ -51,6 +51,8 @@ pub(crate) enum Obstacle {
     State,
     /// It would store the state or a vote, and its disk is full.
     Space,
+    /// This data directory was deleted or covered while the replica ran.
+    LostDirectory(Arc<Path>),
     Lag,
     /// A command has panicked.
     Verdict,
@@ -87,6 +89,7 @@ impl Obstacle {
             Obstacle::Remnant(_) | Obstacle::Directories(_) => "directories",
             Obstacle::State => "state",
             Obstacle::Space => "space",
+            Obstacle::LostDirectory(_) => "restart",
             Obstacle::Lag => "catch_up",
             Obstacle::Verdict => "verdict",
             Obstacle::Confirmation => "confirmation",
@@ -167,6 +170,14 @@ impl fmt::Display for Obstacle {
             Obstacle::Space => f.write_str(
                 "the disk of this replica is full; free at least 100 MB and the size of the state. \
                  See `heardof manual recovery#a-disk-is-full`",
+            ),
+            Obstacle::LostDirectory(directory) => write!(
+                f,
+                "the data directory {} was deleted, moved or covered by a mount, or lacks files, so \
+                 this replica no longer votes. Its memory may be the last copy of the data: take a \
+                 backup from it before you stop it. See `heardof manual \
+                 recovery#a-directory-vanishes-under-its-replica`",
+                directory.display()
             ),
             Obstacle::Lag => f.write_str("the replica is catching up with the log"),
             Obstacle::Verdict => f.write_str(

@@ -2,6 +2,7 @@
 //! the code that ships: for example, `env.files` is a simulated volume there.
 
 pub(crate) mod environment;
+pub(crate) mod fenced;
 pub(crate) mod flag_file;
 pub(crate) mod fs;
 pub(crate) mod network;

@@ -16,6 +16,7 @@
 //! | `clients`, `protocol` | connections and their limits; what a protocol may ask of the replica |
 //! | `peers`, `redial`, `dispatch` | the links to the other replicas; when one is given up; the handler of each message |
 //! | `authentication`, `dismissal` | the proofs of the secret; what the certificate of a removed member is told |
+//! | `refusals` | which refused frames and connections are alarms |
 //! | `scout` | asks at configured addresses that are not those of members |
 //! | `heartbeats`, `peer_table` | asks the others how far they are; keeps their reports |
 //! | `timing`, `topology`, `comparison` | how long they take; which of them reach each other; whether they have the same state |
@@ -63,6 +64,7 @@ mod protocol;
 mod readiness;
 mod reads;
 mod redial;
+mod refusals;
 mod renewal;
 mod scout;
 mod segments;
@@ -101,6 +103,8 @@ use probation::Evidence;
 use programs::Programs;
 pub use protocol::{Denial, Embedded, Protocol, ReplicaHandle, Requests, Wait, Wake};
 use reads::UnansweredPolls;
+use redial::Callers;
+use refusals::OwnNames;
 use renewal::Renewal;
 use scout::Scout;
 #[cfg(any(test, feature = "testing"))]
@@ -180,6 +184,8 @@ pub(crate) struct Server<S, F: Protocol> {
 
     // The other replicas.
     peers: Peers,
+    callers: Callers,
+    own_names: OwnNames,
     authentication: Lendable,
     table: PeerTable,
     heartbeats: Schedule,
@@ -264,6 +270,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 replica.is_learner(),
             )),
             scout: Scout::new(config, &directory, &members),
+            callers: Callers::default(),
+            own_names: OwnNames::default(),
             rivals: Rivals::default(),
             clocks: Clocks::new(env, disk.as_ref()),
             acceptance: Acceptance::new(beginning),

@@ -52,6 +52,7 @@ mod fallback;
 mod ledger;
 mod lines;
 mod lockstep;
+mod lost_directory;
 mod neighbour;
 mod operations;
 mod operator;

@@ -8,6 +8,7 @@ use heardof_node::disk::{self, FileSystem, Lock, Mode};
 use std::fs::{DirBuilder, File, OpenOptions};
 use std::io::{self, IoSlice, Read, Seek, SeekFrom, Write};
 use std::path::Path;
+use std::sync::Arc;
 
 /// Creates a directory, with mode 0700 on Unix, and its missing ancestors, and calls `sync` with the
 /// parent of each. Without that sync, a power failure can remove the new directory together with the
@@ -61,7 +62,7 @@ impl FileSystem for OsFiles {
     }
 
     fn lock(&self, path: &Path) -> io::Result<Option<Lock>> {
-        Ok(FileLock::acquire(path)?.map(|lock| Box::new(lock) as Lock))
+        Ok(FileLock::acquire(path)?.map(|lock| Arc::new(lock) as Lock))
     }
 
     fn open(&self, path: &Path, mode: Mode) -> io::Result<Box<dyn disk::File>> {

@@ -395,6 +395,11 @@ impl Host {
         self.disk.as_ref().map_or(0, Disk::full_count)
     }
 
+    /// See [`Extensions::change_period`](crate::Extensions::change_period).
+    pub(crate) fn set_change_period(&mut self, period: Duration) {
+        self.refusals.set_change_period(period);
+    }
+
     /// The next refusal to report.
     pub(crate) fn refused(&mut self) -> Option<Refused> {
         self.refusals.next()
@@ -523,6 +528,10 @@ pub(crate) trait Recipient {
     /// Returns whether the frame is valid; `None` if its sender is not admitted.
     fn receive(&mut self, now: u64, from: Remote, frame: &[u8]) -> Option<bool>;
     fn admits(&self, remote: Remote) -> bool;
+    /// See [`Service::expects`](crate::Service::expects).
+    fn expects(&self, _cluster: u64) -> bool {
+        false
+    }
 }
 
 /// A node without a service, which admits every run of a peer.
@@ -565,12 +574,21 @@ impl Receiver for Delivery<'_> {
             return Some(Origin::Peer);
         }
 
-        self.refusals.frame(from.process, bytes);
+        if !self.expects(bytes) {
+            self.refusals.frame(from.process, bytes);
+        }
         Some(self.refusals.origin(bytes))
     }
 
     fn admits(&self, remote: Remote) -> bool {
         self.recipient.admits(remote)
+    }
+
+    #[cold]
+    fn expects(&self, frame: &[u8]) -> bool {
+        wire::names(frame).is_some_and(|(version, cluster, _)| {
+            version == wire::VERSION && self.recipient.expects(cluster)
+        })
     }
 }
 

@@ -6,7 +6,9 @@
 //! ```
 //!
 //! Each peer is reported once per reason, for a limited number of reasons, so invalid traffic
-//! cannot flood the log.
+//! cannot flood the log. A service whose members change can exempt the frames that it
+//! [expects](crate::Service::expects), and the refusals that do not
+//! [last](crate::Extensions::change_period).
 
 use crate::Endpoint;
 use crate::clock::now;
@@ -103,11 +105,25 @@ pub enum Why {
         /// By TLS, for this reason.
         why: String,
     },
+    /// Its certificate is valid, but not for the expected process.
+    Holder {
+        /// The names that were expected and found.
+        why: String,
+    },
     /// It does not accept the certificate of this process.
     RefusesUs {
         /// The reason, from its TLS alert.
         why: String,
     },
+}
+
+impl Refused {
+    /// Strangers have as many ports as they like.
+    fn repeats(&self, other: &Refused) -> bool {
+        self.peer == other.peer
+            && self.why == other.why
+            && (self.peer.is_some() || self.address.ip() == other.address.ip())
+    }
 }
 
 impl fmt::Display for Refused {
@@ -116,7 +132,21 @@ impl fmt::Display for Refused {
             Some(peer) => write!(f, "{peer} at {} ", self.address)?,
             None => write!(f, "a sender at {} ", self.address)?,
         }
-        match &self.why {
+        self.why.fmt(f)
+    }
+}
+
+impl Why {
+    /// Whether a change of the members or of their addresses can cause it.
+    fn may_pass(&self) -> bool {
+        matches!(self, Why::Claims { .. } | Why::Holder { .. } | Why::RefusesUs { .. })
+    }
+}
+
+/// A predicate, whose subject is the peer.
+impl fmt::Display for Why {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
             Why::Version { found } => write!(
                 f,
                 "speaks another version of the protocol: expected {VERSION}, found {found}"
@@ -151,7 +181,7 @@ impl fmt::Display for Refused {
             Why::Claims { claims } => write!(f, "claims to be {claims}"),
             Why::NoFrames => f.write_str("sends no valid frames: does it use another transport?"),
             Why::Stranger => f.write_str("is unknown: expected an address of the cluster file"),
-            Why::Certificate { why } => write!(f, "is refused: {why}"),
+            Why::Certificate { why } | Why::Holder { why } => write!(f, "is refused: {why}"),
             Why::RefusesUs { why } => write!(f, "refuses the certificate of this process: {why}"),
         }
     }
@@ -272,6 +302,10 @@ pub(crate) trait Receiver {
     /// `None` if the sender is not admitted, which ends its connection.
     fn frame(&mut self, from: Remote, bytes: &[u8]) -> Option<Origin>;
     fn admits(&self, remote: Remote) -> bool;
+    /// Whether it is no news that this frame is refused.
+    fn expects(&self, _frame: &[u8]) -> bool {
+        false
+    }
 }
 
 /// All refused senders.
@@ -281,6 +315,10 @@ pub(crate) struct Refusals {
     addresses: Vec<SocketAddr>,
     endpoints: Vec<Endpoint>,
     peers: Vec<Peer>,
+    /// For how long a refusal that [may pass](Why::may_pass) has to recur.
+    change_period: Duration,
+    /// Those that have not lasted so long, with their first and last times.
+    recent: Vec<(Refused, Instant, Instant)>,
     told: Vec<Refused>,
     news: VecDeque<Refused>,
     /// The peers to which a hello is due.
@@ -296,6 +334,8 @@ impl Refusals {
             addresses: addresses.to_vec(),
             endpoints: vec![],
             peers,
+            change_period: Duration::ZERO,
+            recent: vec![],
             told: vec![],
             news: VecDeque::new(),
             greet: vec![],
@@ -317,14 +357,35 @@ impl Refusals {
         std::mem::take(&mut self.greet)
     }
 
-    /// Queues a refusal for reporting, unless it is known or exceeds the limit.
+    pub(crate) fn set_change_period(&mut self, period: Duration) {
+        self.change_period = period;
+    }
+
+    /// Whether this refusal has recurred for the change period, without a pause of that length.
+    fn has_lasted(&mut self, refused: &Refused, now: Instant) -> bool {
+        let period = self.change_period;
+        self.recent.retain(|(_, _, last)| now - *last < period);
+        match self.recent.iter_mut().find(|(other, ..)| other.repeats(refused)) {
+            Some((_, first, last)) => {
+                *last = now;
+                now - *first >= period
+            }
+            None => {
+                if self.recent.len() < REASONS * self.peers.len() {
+                    self.recent.push((refused.clone(), now, now));
+                }
+                period.is_zero()
+            }
+        }
+    }
+
+    /// Queues a refusal for reporting, unless it is known, may pass, or exceeds the limit.
     pub(crate) fn tell(&mut self, refused: Refused) {
-        // Strangers have as many ports as they like.
-        let is_same = |other: &&Refused| {
-            other.peer == refused.peer
-                && (other.peer.is_some() || other.address.ip() == refused.address.ip())
-        };
-        let is_known = self.told.iter().filter(is_same).any(|other| other.why == refused.why);
+        if refused.why.may_pass() && !self.has_lasted(&refused, now()) {
+            return;
+        }
+
+        let is_known = self.told.iter().any(|other| other.repeats(&refused));
         if !is_known
             && self.told.iter().filter(|other| other.peer == refused.peer).count() < REASONS
         {
@@ -533,6 +594,20 @@ mod tests {
                 .to_string(),
         ];
         assert_eq!(lines(&mut refusals), expected);
+    }
+
+    #[test]
+    fn a_wrong_position_counts_only_if_it_lasts() {
+        let mut refusals = refusals();
+        refusals.set_change_period(Duration::from_secs(5));
+        let why = Why::Claims { claims: Pid::new(3) };
+        let start = now();
+
+        for (second, has_lasted) in [(0, false), (4, false), (9, false), (13, false), (14, true)] {
+            let refused = Refused { peer: None, address: address(second), why: why.clone() };
+            let at = start + Duration::from_secs(second.into());
+            assert_eq!(refusals.has_lasted(&refused, at), has_lasted, "at {second} s");
+        }
     }
 
     #[test]

@@ -80,6 +80,12 @@ pub trait Service<P: Process>: App<P> {
     /// reason.
     fn refused(&mut self, _refused: &Refused) {}
 
+    /// Whether refused frames under the cluster name with this digest are part of normal operation,
+    /// such as those of an earlier configuration. They are not reported.
+    fn expects(&self, _cluster: u64) -> bool {
+        false
+    }
+
     /// Whether frames may come from this run of a peer, and go to it.
     fn admits(&self, _remote: Remote) -> bool {
         true
@@ -247,6 +253,9 @@ impl<P: Process, S: Service<P>> Recipient for Serving<'_, P, S> {
     fn admits(&self, remote: Remote) -> bool {
         self.app.admits(remote)
     }
+    fn expects(&self, cluster: u64) -> bool {
+        self.app.expects(cluster)
+    }
 }
 
 impl<P: Process, S: Service<P>> Handler for Serving<'_, P, S> {
@@ -290,6 +299,9 @@ pub struct Extensions {
     pub keys: Option<Arc<dyn Keys>>,
     /// The [run](Remote::run) as which the node introduces itself.
     pub run: Option<u64>,
+    /// For how long correct processes may disagree on their ids and addresses. A refusal that this
+    /// explains is reported only if it recurs for longer.
+    pub change_period: Duration,
 }
 
 /// How a node is set up, besides what the cluster file says.
@@ -475,6 +487,7 @@ fn open<P: Process>(
         Host::open(cluster, &setup.identity, storage, setup.seed(), setup.truncation())?;
     // After a harmless edit of the algorithm, the node keeps the fingerprint of its file.
     setup.identity = host.identity.clone();
+    host.set_change_period(setup.extensions.change_period);
     host.disk.iter_mut().for_each(|disk| setup.configure_disk::<P>(disk));
 
     let is_long_lived = setup.extensions.long_lived.is_some();

@@ -12,8 +12,9 @@
 //! protocol is closed. Frames sent before the next connection attempt are dropped, as the model
 //! allows: they would arrive too late anyway.
 //!
-//! An address may have another owner by now. So a call that reaches another process, or on which
-//! nothing arrives, is closed, and the next one looks the name up again.
+//! An address may have another owner by now, and a proxy may stop forwarding. So a call that reaches
+//! another process is closed, and a connection that carries nothing is [replaced](heardof_node::redial).
+//! A probe for that is a call with only an introduction. The next call looks the name up again.
 //!
 //! A caller is answered on its own connection only while the node accepts its frames. A process of
 //! another cluster may call with the id of a peer, and must not get the frames for that peer.
@@ -22,30 +23,34 @@
 //! connection stores only its incomplete frame. Outgoing frames are collected for each peer and
 //! written together.
 
+mod call;
 mod connection;
 mod introduction;
 #[cfg(test)]
 mod tests;
+mod traffic;
 
 pub(crate) use introduction::Opening;
 
 use crate::Cluster;
-use crate::address::{Endpoint, Tag};
+use crate::address::Endpoint;
 use crate::clock::now;
-use crate::descriptors::note_failure;
 use crate::error::would_block;
 use crate::listener::Listener;
 use crate::read_buffer::ReadBuffer;
 use crate::refused::{Losses, Origin, Receiver};
 use crate::stream::{LossTimeout, Stream};
 use crate::tls::{Callee, Tls};
+use call::{Call, Progress};
 use connection::{Connection, Reading};
 use heardof_core::Pid;
 use heardof_node::limits::{MAX_FRAME, MAX_ROOM};
+use heardof_node::redial::{Redial, Step};
 use mio::event::Event;
 use mio::net::TcpStream;
 use mio::{Events, Interest, Registry, Token};
 use std::io::{self, ErrorKind, Write};
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 /// How many bytes may wait for one peer. Further frames are dropped and counted.
@@ -68,9 +73,6 @@ pub(crate) const CONNECTIONS_PER_PEER: usize = 4;
 /// turn.
 pub(crate) const READ: (usize, usize) = (256 * 1024, 4);
 
-/// How long a process that was called may take for its first frame. The time doubles with each
-/// such call in a row, up to the second value, because the process may only be slow.
-const FIRST_FRAME_TIMEOUT: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(32));
 /// How often is looked for connections that stall.
 const LOOK: Duration = Duration::from_millis(50);
 /// What stands before a frame.
@@ -81,9 +83,10 @@ const BOTH: Interest = Interest::READABLE.add(Interest::WRITABLE);
 /// Another process.
 struct Peer {
     endpoint: Endpoint,
-    /// What the last call has to begin with.
-    tag: Option<Tag>,
     line: Line,
+    redial: Redial,
+    /// A second connection, while the line is silent.
+    probe: Line,
     /// Frames with their lengths, and how much of it is written.
     out: Vec<u8>,
     written: usize,
@@ -93,14 +96,12 @@ struct Peer {
     patience: Duration,
     /// How many calls in a row it has not answered.
     unanswered: u32,
-    first_frame_timeout: Duration,
 }
 
 /// How a peer is spoken to.
 enum Line {
     Down,
-    /// It is called since then.
-    Calling(TcpStream, Instant),
+    Calling(Call),
     /// On this connection.
     Up(usize),
 }
@@ -121,6 +122,7 @@ pub(crate) struct Tcp {
     /// Connections that were not read to their end in the last turn.
     unread: Vec<usize>,
     buffer: ReadBuffer,
+    opened_at: Instant,
     now: Instant,
     look_at: Instant,
     /// Accepting failed; it is tried again then.
@@ -141,15 +143,15 @@ impl Tcp {
         let peer = |q: Pid| {
             (q != me).then_some(Peer {
                 endpoint: cluster.endpoint(q),
-                tag: None,
                 line: Line::Down,
+                redial: Redial::default(),
+                probe: Line::Down,
                 out: vec![],
                 written: 0,
                 pause: BACK_OFF.0,
                 call_at: now,
                 patience: STALL,
                 unanswered: 0,
-                first_frame_timeout: FIRST_FRAME_TIMEOUT.0,
             })
         };
         Ok(Tcp {
@@ -164,6 +166,7 @@ impl Tcp {
             connections: vec![],
             unread: vec![],
             buffer: ReadBuffer::new(READ.0 + MAX_FRAME + LENGTH),
+            opened_at: now,
             now,
             look_at: now,
             accept_at: None,
@@ -189,13 +192,13 @@ impl Tcp {
             }
             self.read(place, losses, receiver);
         }
+        let n = self.peers.len();
         for event in events {
             match event.token() {
                 LISTENER => self.accept(losses),
-                Token(token) if token <= self.peers.len() => self.answered(token - 1),
-                Token(token) => {
-                    self.happened(token - self.peers.len() - 1, event, losses, receiver)
-                }
+                Token(token) if token <= n => self.answered(token - 1),
+                Token(token) if token <= 2 * n => self.probe_connected(token - n - 1),
+                Token(token) => self.happened(token - 2 * n - 1, event, losses, receiver),
             }
         }
         if self.accept_at.is_some_and(|at| now >= at) {
@@ -205,6 +208,7 @@ impl Tcp {
             self.look_at = now + LOOK;
             self.close_what_stalls();
             self.close_strangers(receiver);
+            (0..n).for_each(|p| self.review_line(p));
         }
     }
 
@@ -251,6 +255,7 @@ impl Tcp {
         let Some(peer) = &mut self.peers[p] else { return };
         let Line::Up(place) = peer.line else { return };
         let Some(Some(connection)) = self.connections.get_mut(place) else { return };
+        connection.traffic.note_write();
         if !peer.write(connection, self.now) {
             self.hang_up(place);
         }
@@ -259,10 +264,13 @@ impl Tcp {
     /// Ends a connection: dropping it closes it, and the system forgets it.
     fn hang_up(&mut self, place: usize) {
         let Some(connection) = self.connections[place].take() else { return };
-        if let Some(peer) = connection.with.and_then(|p| self.peers[p.index()].as_mut())
-            && matches!(peer.line, Line::Up(used) if used == place)
-        {
+        let Some(peer) = connection.with.and_then(|p| self.peers[p.index()].as_mut()) else {
+            return;
+        };
+        if matches!(peer.line, Line::Up(used) if used == place) {
             peer.down(self.now);
+        } else if matches!(peer.probe, Line::Up(used) if used == place) {
+            peer.lose_probe();
         }
     }
 
@@ -294,8 +302,14 @@ impl Tcp {
         }
     }
 
+    /// The tokens of connections follow that of the listener, and those of the calls and the probes.
     fn token(&self, place: usize) -> Token {
-        Token(1 + self.peers.len() + place)
+        Token(1 + 2 * self.peers.len() + place)
+    }
+
+    /// In the nanoseconds of a [`Redial`].
+    fn time(&self) -> u64 {
+        (self.now - self.opened_at).as_nanos() as u64
     }
 
     fn free(&mut self) -> usize {
@@ -366,7 +380,7 @@ impl Tcp {
             Line::Up(used) if self.connections[used].as_ref().is_some_and(|c| c.called) => {
                 // Half a frame cannot be finished on another connection.
                 if caller < self.me || !peer.out.is_empty() {
-                    return;
+                    return peer.redial.hurry();
                 }
                 unused = Some(used);
             }
@@ -378,6 +392,7 @@ impl Tcp {
             peer.out.clear();
         }
         (peer.line, peer.written) = (Line::Up(place), 0);
+        peer.redial.note_peer();
         if !peer.out.is_empty() {
             self.waiting.push(caller.index());
         }
@@ -401,9 +416,13 @@ impl Tcp {
         if event.is_readable() || event.is_read_closed() || event.is_error() {
             self.read(place, losses, receiver);
         }
-        let with = self.connections[place].as_ref().and_then(|connection| connection.with);
-        if let Some(p) =
-            with.filter(|p| self.peers[p.index()].as_ref().is_some_and(|peer| !peer.out.is_empty()))
+        let Some(connection) = &mut self.connections[place] else { return };
+        if !connection.unsent.is_empty() {
+            connection.write_first_frame();
+        }
+        if let Some(p) = connection
+            .with
+            .filter(|p| self.peers[p.index()].as_ref().is_some_and(|peer| !peer.out.is_empty()))
         {
             self.write(p.index());
         }
@@ -458,49 +477,120 @@ impl Tcp {
 
     /// A peer that was called has answered, or there is an error.
     fn answered(&mut self, p: usize) {
+        let time = self.time();
         let Some(peer) = &mut self.peers[p] else { return };
-        let (mut stream, since) = match std::mem::replace(&mut peer.line, Line::Down) {
-            Line::Calling(stream, since) => (stream, since),
+        let call = match std::mem::replace(&mut peer.line, Line::Down) {
+            Line::Calling(call) => call,
             other => return peer.line = other,
         };
-        let address = match (stream.take_error(), stream.peer_addr()) {
-            // If the port has no listener, the kernel may choose it as the source port. The socket
-            // then connects to itself and blocks the port.
-            (Ok(None), Ok(address)) if stream.local_addr().is_ok_and(|own| own == address) => {
-                return peer.down(self.now);
-            }
-            (Ok(None), Ok(address)) => address,
-            (Ok(None), Err(error)) if error.kind() == ErrorKind::NotConnected => {
-                return peer.line = Line::Calling(stream, since);
-            }
-            _ => return peer.down(self.now),
+        let since = call.since;
+        let (stream, address) = match call.advance() {
+            Progress::Pending(call) => return peer.line = Line::Calling(call),
+            Progress::Failed => return peer.down(self.now),
+            Progress::Connected(stream, address) => (stream, address),
         };
-        if peer.tag.is_some_and(|tag| stream.write_all(&tag).is_err()) {
-            return peer.down(self.now);
-        }
+
         // Four times as long as it took now, or what a moment of load may take.
         (peer.patience, peer.unanswered) = (((self.now - since) * 4).clamp(LOST, STALL), 0);
-        let loss_timeout = Some(LossTimeout::new(&stream, peer.patience));
+        let loss_timeout = LossTimeout::new(&stream, peer.patience);
+        let Some(place) = self.add_call(p, stream, address, Some(loss_timeout)) else { return };
+        if let Some(peer) = &mut self.peers[p] {
+            (peer.line, peer.written) = (Line::Up(place), 0);
+            peer.redial.note_call(time);
+            let first = std::mem::take(&mut peer.out);
+            peer.put(&self.opening.introduction(Pid::new(p)));
+            peer.put(self.opening.hello());
+            peer.out.extend(first);
+        }
+        self.write(p);
+    }
+
+    /// The same for a probe. Without a hello, the peer answers the introduction and goes on using
+    /// its line.
+    #[cold]
+    fn probe_connected(&mut self, p: usize) {
+        let Some(peer) = &mut self.peers[p] else { return };
+        let call = match std::mem::replace(&mut peer.probe, Line::Down) {
+            Line::Calling(call) => call,
+            other => return peer.probe = other,
+        };
+        let (stream, address) = match call.advance() {
+            Progress::Pending(call) => return peer.probe = Line::Calling(call),
+            Progress::Failed => return peer.lose_probe(),
+            Progress::Connected(stream, address) => (stream, address),
+        };
+
+        let Some(place) = self.add_call(p, stream, address, None) else { return };
+        if let (Some(peer), Some(connection)) = (&mut self.peers[p], &mut self.connections[place]) {
+            peer.probe = Line::Up(place);
+            connection.begin_with(&self.opening.introduction(Pid::new(p)));
+        }
+    }
+
+    /// Returns the place of a connection that this process has opened.
+    fn add_call(
+        &mut self,
+        p: usize,
+        mut stream: TcpStream,
+        address: SocketAddr,
+        loss_timeout: Option<LossTimeout>,
+    ) -> Option<usize> {
         let (place, with) = (self.free(), Pid::new(p));
         // As for accepted connections.
         let _ = stream.set_nodelay(true);
-        if self.registry.reregister(&mut stream, self.token(place), BOTH).is_err() {
-            return;
-        }
+        self.registry.reregister(&mut stream, self.token(place), BOTH).ok()?;
+
         let stream = match &self.tls {
             None => Stream::Plain(stream),
             Some(tls) => Stream::Secured(tls.call(stream, &Callee::Process(with)).into()),
         };
         let connection = Connection::new(stream, address, Some(with), self.now);
         self.connections[place] = Some(Connection { loss_timeout, ..connection });
-        if let Some(peer) = &mut self.peers[p] {
-            (peer.line, peer.written) = (Line::Up(place), 0);
-            let first = std::mem::take(&mut peer.out);
-            peer.put(&self.opening.introduction(with));
-            peer.put(self.opening.hello());
-            peer.out.extend(first);
+        Some(place)
+    }
+
+    /// Sends a receipt on the line to a peer, probes it, or replaces it.
+    fn review_line(&mut self, p: usize) {
+        let (time, probe_token) = (self.time(), Token(1 + self.peers.len() + p));
+        let Some(peer) = &mut self.peers[p] else { return };
+        let Line::Up(place) = peer.line else { return self.close_probe(p) };
+        let has_probe_answer = matches!(peer.probe, Line::Up(probe)
+            if self.connections[probe].as_ref().is_some_and(|it| it.remote.is_some()));
+        let Some(connection) = &mut self.connections[place] else { return };
+
+        if connection.remote.is_some() && peer.redial.is_new() {
+            peer.redial.note_peer();
         }
-        self.write(p);
+        if has_probe_answer {
+            peer.redial.note_probe_answer(time);
+        }
+        // Frames that wait for the system stand for a receipt.
+        if connection.traffic.look(&mut peer.redial, time) && peer.out.is_empty() {
+            peer.put(&[]);
+            if !peer.write(connection, self.now) {
+                return self.hang_up(place);
+            }
+        }
+
+        let step = peer.redial.review(time, 0);
+        if step == Step::Probe || !peer.redial.awaits_probe() {
+            self.close_probe(p);
+        }
+        match (step, &mut self.peers[p]) {
+            (Step::Probe, Some(peer)) if self.may_call => {
+                let call = Call::start(&peer.endpoint, &self.registry, probe_token, self.now);
+                peer.probe = call.map_or(Line::Down, Line::Calling);
+            }
+            (Step::Replace, _) => self.hang_up(place),
+            _ => {}
+        }
+    }
+
+    fn close_probe(&mut self, p: usize) {
+        let Some(peer) = &mut self.peers[p] else { return };
+        if let Line::Up(place) = std::mem::replace(&mut peer.probe, Line::Down) {
+            self.connections[place] = None;
+        }
     }
 
     fn close_what_stalls(&mut self) {
@@ -518,30 +608,19 @@ impl Tcp {
         for peer in self.peers.iter_mut().flatten() {
             // It may be farther away than before.
             let patience = if peer.unanswered % 4 == 3 { STALL } else { peer.patience };
-            if matches!(&peer.line, Line::Calling(_, since) if now >= *since + patience) {
+            if matches!(&peer.line, Line::Calling(call) if now >= call.since + patience) {
                 peer.unanswered += 1;
                 peer.down(now);
             }
         }
     }
 
-    /// Ends the calls on which nothing has arrived, and the connections with a run of a peer that
-    /// the receiver no longer admits.
+    /// Ends the connections with a run of a peer that the receiver no longer admits.
     fn close_strangers(&mut self, receiver: &impl Receiver) {
         for place in 0..self.connections.len() {
-            let Some(connection) = &self.connections[place] else { continue };
-            let Some(with) = connection.with else { continue };
-            let Some(peer) = &mut self.peers[with.index()] else { continue };
-
-            let timeout = &mut peer.first_frame_timeout;
-            match connection.remote {
-                Some(remote) if receiver.admits(remote) => *timeout = FIRST_FRAME_TIMEOUT.0,
-                Some(_) => self.hang_up(place),
-                None if self.now >= connection.since + *timeout => {
-                    *timeout = (*timeout * 2).min(FIRST_FRAME_TIMEOUT.1);
-                    self.hang_up(place);
-                }
-                None => {}
+            let remote = self.connections[place].as_ref().and_then(|connection| connection.remote);
+            if remote.is_some_and(|remote| !receiver.admits(remote)) {
+                self.hang_up(place);
             }
         }
     }
@@ -551,12 +630,14 @@ impl Peer {
     fn call(&mut self, registry: &Registry, token: Token, now: Instant) {
         self.call_at = now + self.pause;
         self.pause = (self.pause * 2).min(BACK_OFF.1);
-        if let Some((address, tag)) = self.endpoint.next()
-            && let Ok(mut stream) = TcpStream::connect(address).inspect_err(note_failure)
-            && registry.register(&mut stream, token, BOTH).is_ok()
-        {
-            (self.line, self.tag) = (Line::Calling(stream, now), tag);
+        if let Some(call) = Call::start(&self.endpoint, registry, token, now) {
+            self.line = Line::Calling(call);
         }
+    }
+
+    fn lose_probe(&mut self) {
+        self.probe = Line::Down;
+        self.redial.hurry();
     }
 
     fn down(&mut self, now: Instant) {

@@ -311,6 +311,12 @@ impl Names {
     }
 }
 
+/// Whether a certificate can have this text as one of its DNS names.
+pub fn is_dns_name(name: &str) -> bool {
+    let host = name.strip_prefix("*.").unwrap_or(name);
+    !host.ends_with('.') && matches!(ServerName::try_from(host), Ok(ServerName::DnsName(_)))
+}
+
 pub(crate) fn provider() -> Arc<CryptoProvider> {
     #[expect(
         deprecated,

@@ -20,7 +20,7 @@ mod mark;
 mod packer;
 
 pub use error::DiskError;
-pub use fs::{File, FileSystem, Lock, Mode, is_full, parent_directory};
+pub use fs::{File, FileSystem, HeldLock, Lock, Mode, is_full, parent_directory};
 pub use packer::Packer;
 
 use crate::InstanceId;

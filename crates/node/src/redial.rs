@@ -105,6 +105,11 @@ impl Redial {
         *self = Redial { link: Link::Outdated, doublings: 0 };
     }
 
+    /// Whether the peer has yet to identify itself on the link.
+    pub fn is_new(&self) -> bool {
+        matches!(self.link, Link::New(_))
+    }
+
     /// Otherwise the driver closes its probe.
     pub fn awaits_probe(&self) -> bool {
         matches!(self.link, Link::Probed(_))

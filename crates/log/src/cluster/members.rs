@@ -105,6 +105,22 @@ impl fmt::Display for Members {
     }
 }
 
+/// The cluster names in the frames of one epoch.
+pub(crate) struct ClusterNames {
+    pub(crate) without_identity: String,
+    pub(crate) of_slots: String,
+    pub(crate) of_segments: String,
+}
+
+impl ClusterNames {
+    pub(crate) fn new(epoch: u64, id: super::ClusterId) -> ClusterNames {
+        let without_identity = Members { epoch, list: vec![] }.cluster();
+        let of_slots = format!("{without_identity} {id}");
+        let of_segments = format!("{of_slots} segments 1");
+        ClusterNames { without_identity, of_slots, of_segments }
+    }
+}
+
 impl Members {
     /// The name of the cluster. It differs for each epoch, so replicas of different epochs ignore
     /// each other.

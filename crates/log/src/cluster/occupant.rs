@@ -6,6 +6,10 @@
 use crate::injected_bug::{Bug, injected};
 use heardof_node::lineage::SILENT;
 
+/// A caller is a second process only if its heartbeats span so many nanoseconds. Those of an earlier
+/// run may have been held up in the network, and then arrive together.
+const MIN_OVERLAP: u64 = 150_000_000;
+
 /// A process, as its heartbeats describe it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Presence {
@@ -22,6 +26,8 @@ pub(crate) struct Caller {
     /// It advertises the address at which the member is known.
     pub(crate) has_known_address: bool,
     pub(crate) arrived_at: u64,
+    /// When its last heartbeat has arrived.
+    pub(crate) heard_at: u64,
 }
 
 /// Why a caller is not accepted.
@@ -100,6 +106,7 @@ impl Occupant {
         match member.life {
             _ if !self.is_other_than(caller.presence.run) => None,
             _ if self.verified_at <= caller.arrived_at => Some(Doubt::Unverified),
+            _ if caller.heard_at < caller.arrived_at + MIN_OVERLAP => Some(Doubt::Unverified),
             Some(life) if caller.presence.life == Some(life) => Some(Doubt::Copy),
             _ => Some(Doubt::Twin),
         }
@@ -113,7 +120,7 @@ mod tests {
 
     fn caller(run: u64, life: u64, has_known_address: bool) -> Caller {
         let presence = Presence { run: Some(run), life: Some(life) };
-        Caller { presence, has_known_address, arrived_at: 10 }
+        Caller { presence, has_known_address, arrived_at: 10, heard_at: 10 + MIN_OVERLAP }
     }
 
     #[test]
@@ -133,6 +140,15 @@ mod tests {
                 assert_eq!(found, doubt, "{case:?}");
             }
         }
+    }
+
+    #[test]
+    fn the_late_heartbeats_of_an_earlier_run_show_no_second_process() {
+        let mut occupant = Occupant::default();
+        occupant.note_answer(caller(2, 7, true).presence, Some(11), 12);
+
+        let earlier = Caller { heard_at: 13, ..caller(1, 7, true) };
+        assert_eq!(occupant.judge(&earlier, true, SILENT), Some(Unverified));
     }
 
     #[test]

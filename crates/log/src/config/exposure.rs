@@ -3,7 +3,7 @@
 
 use super::settings::Settings;
 use crate::Event;
-use heardof_net::{Address, INSECURE_HINT, Protection};
+use heardof_net::{Address, INSECURE_HINT, Protection, is_dns_name};
 
 /// Checks all addresses at which a replica listens or calls. `contact` is that of a joiner.
 pub(crate) fn check_tls(settings: &Settings, contact: Option<&Address>) -> Result<(), String> {
@@ -35,6 +35,17 @@ pub(crate) fn check_open_protocol(settings: &Settings) -> Result<(), String> {
     }
 }
 
+/// Operators are known by the DNS names in their certificates, so any other text would match none.
+pub(crate) fn check_operators(settings: &Settings) -> Result<(), String> {
+    match settings.operators.iter().find(|name| !is_dns_name(name)) {
+        None => Ok(()),
+        Some(name) => Err(format!(
+            "expected a DNS name such as backup.example.com in --operators (`Builder::operators`), \
+             found {name:?}; other names in a certificate, such as a URI or an address, do not count"
+        )),
+    }
+}
+
 /// A process can inherit the variable without anybody having chosen that for it.
 pub(crate) fn warning(settings: &Settings) -> Option<Event> {
     let address = unencrypted(settings, None, Protection::Required)?;
@@ -58,6 +69,17 @@ fn unencrypted<'a>(
 mod tests {
     use super::*;
     use crate::{Builder, Config};
+
+    #[test]
+    fn an_operator_has_a_dns_name() {
+        let valid = ["Backup.example.com", "backup", "ops_1.example", "*.example.com"];
+        let invalid = ["spiffe://example.com/a", "alice@example.com", "10.0.0.1", "CN=a", "a.", ""];
+        for name in valid.into_iter().chain(invalid) {
+            let builder = Builder::new(Config::parse(0, "db:1", "db:2").unwrap());
+            let found = check_operators(&builder.operators(["first.example", name]).settings);
+            assert_eq!(found.is_ok(), valid.contains(&name), "{name}");
+        }
+    }
 
     #[test]
     fn each_address_beyond_loopback_needs_tls_and_each_client_address_credentials() {

@@ -2,4 +2,6 @@
 //! only their owner can read.
 
 pub(crate) use heardof_net::files::OsFiles;
-pub(crate) use heardof_node::disk::{File, FileSystem, Lock, Mode, parent_directory as parent};
+pub(crate) use heardof_node::disk::{
+    File, FileSystem, HeldLock, Lock, Mode, parent_directory as parent,
+};

@@ -24,6 +24,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::machine::Milestone;
 use crate::platform::environment::Environment;
+use crate::platform::fenced::Fenced;
 use crate::progress::Heartbeat;
 use crate::replica::Replica;
 use crate::{Config, Event, Location, Members};
@@ -32,6 +33,7 @@ use heardof_net::NetError;
 use heardof_node::storage::Refusal;
 use std::io;
 use std::path::Path;
+use std::sync::Arc;
 
 /// What a running replica has answered to one that joins or follows.
 pub(crate) struct Contact {
@@ -69,6 +71,7 @@ impl Admission {
             Start::Join(address) | Start::Learner(address) => Some(address),
         };
         exposure::check_tls(config, contact).map_err(ReplicaError::Config)?;
+        exposure::check_operators(config).map_err(ReplicaError::Config)?;
 
         if let Some(address) = contact {
             let admin = Admin::with_protection(config, config.protection, address.clone())?;
@@ -96,7 +99,7 @@ impl Admission {
                 Err(ReplicaError::Config("expected a learner without a storage folder".into()))
             }
             _ => Ok(Admission {
-                env: env.clone(),
+                env: Environment { files: Arc::new(Fenced::new(env.files.clone())), ..env.clone() },
                 own: given[config.me].clone(),
                 given,
                 start: start.clone(),

@@ -14,7 +14,8 @@
 //! | during a fetch | the replica |
 //! |---|---|
 //! | another replica offers its state | ignores that |
-//! | the source is silent for a second | calls it again; at each second silence, it calls the next one |
+//! | the link to the source carries nothing | leaves it to the [rule for links](heardof_node::redial), and then resumes; if no probe is answered, it calls the next one |
+//! | the link has ended, or carries no part for a second | calls the source again; at each second time, it calls the next one |
 //! | one side cannot copy or store the state | keeps its own, pauses, and asks the next one |
 //! | its log reaches the slot of the state | discards the parts |
 
@@ -36,6 +37,9 @@ pub(super) const SETTLED: u64 = 2_000_000_000;
 /// How long the offers of other replicas are declined while the [`Donor`] does not answer, in
 /// nanoseconds.
 const DONOR_TIMEOUT: u64 = 5 * SILENT;
+
+/// How much longer a source may be silent while its link is being probed, in nanoseconds.
+const PROBE_TIME: u64 = 3 * SILENT / 2;
 
 /// The pause after a failed transfer doubles so often, from [`ASK_AGAIN`] to 12.8 seconds.
 const MAX_DOUBLINGS: u32 = 7;
@@ -140,6 +144,8 @@ struct Fetch {
     silent_at: u64,
     /// How often it did.
     silences: usize,
+    /// Nothing at all arrives on the link to the source.
+    is_link_in_doubt: bool,
 }
 
 /// The replica whose state this one has last taken. No other one has the
@@ -309,8 +315,14 @@ impl CatchUp {
         }
 
         self.donor = None;
-        let new =
-            Fetch { source, transfer: Transfer::Awaited, ask_at: None, silent_at: 0, silences: 0 };
+        let new = Fetch {
+            source,
+            transfer: Transfer::Awaited,
+            ask_at: None,
+            silent_at: 0,
+            silences: 0,
+            is_link_in_doubt: false,
+        };
         let fetch = self.fetch.get_or_insert(new);
         fetch.ask_at = None;
         fetch.silent_at = time.after(SILENT);
@@ -342,6 +354,11 @@ impl CatchUp {
         let fetch = self.fetch.as_mut().expect("only a fetch fails");
         fetch.source = self.ring.after(fetch.source);
         std::mem::replace(&mut fetch.transfer, Transfer::Paused(now + pause))
+    }
+
+    /// Precedes each step. The function tells whether the link to a source may be dead.
+    pub(super) fn note_link(&mut self, is_in_doubt: impl Fn(usize) -> bool) {
+        self.fetch.iter_mut().for_each(|fetch| fetch.is_link_in_doubt = is_in_doubt(fetch.source));
     }
 
     pub(super) fn step(&mut self, applied: u64, time: Time) -> Step {
@@ -453,9 +470,11 @@ impl Fetch {
     }
 
     fn request(&mut self, ring: Ring, time: Time) -> Step {
-        let silent = (time.now >= self.silent_at).then_some(self.source);
+        let probe_time = if self.is_link_in_doubt { PROBE_TIME } else { 0 };
+        let silent = (time.now >= self.silent_at + probe_time).then_some(self.source);
         if silent.is_some() {
-            self.silences += 1;
+            // A source that has not answered a probe would not answer a new link either.
+            self.silences = if self.is_link_in_doubt { 0 } else { self.silences + 1 };
             if self.silences.is_multiple_of(2) {
                 self.source = ring.after(self.source);
             }

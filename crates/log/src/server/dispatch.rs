@@ -35,12 +35,16 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     ) -> Option<usize> {
         let callee = if sender == Side::Callee { self.peers.at(from) } else { None };
         if let Some(who) = callee {
-            self.peers.note_answer(who);
+            self.peers.list[who].redial.note_input();
             self.timing.peers.note_answer(who, self.now);
         } else if let Some(Connection::Caller { freshness, .. }) =
             self.connections.all.get_mut(&from)
         {
             freshness.note_bytes(self.timing.awake());
+            if freshness.take_receipt(self.now) {
+                // Every release accepts this answer at any time.
+                self.connections.send(from, &Message::Version);
+            }
         }
 
         let mut rest = bytes;
@@ -257,7 +261,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 self.connections.send(from, &Message::Text(&reply));
             }
             (Message::AskVersion, _) => self.connections.send(from, &Message::Version),
-            (Message::Version, _) => {}
+            (Message::Version, Some(_)) => {}
+            (Message::Version, None) => self.peers.note_probe_answer(from, self.now),
             (Message::Operation(action), _) => self.operations.request(from, action, self.now)?,
             // Release 0.1.0 answers a heartbeat with other text.
             (Message::Text(_), Some(who)) if self.peers.list[who].credentials.is_none() => {

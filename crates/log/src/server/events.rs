@@ -20,6 +20,7 @@ pub(super) struct Events {
     /// When a full disk may be reported again.
     full_disk_due: u64,
     failed_snapshots: u64,
+    has_lost_directory: bool,
     ordering: OrderingId,
     abandoned: Abandoned,
     /// How many slots were applied when the last stall was reported.
@@ -38,6 +39,7 @@ impl Events {
             full_disk: 0,
             full_disk_due: 0,
             failed_snapshots,
+            has_lost_directory: false,
             ordering: OrderingId::Slots,
             abandoned: Abandoned::default(),
             stalled_at: None,
@@ -60,6 +62,15 @@ impl Events {
 
     pub(super) fn report_wait(&mut self, now: u64, obstacle: Option<&Obstacle>) {
         self.waits.update(now, obstacle).inspect(|event| self.emit(event));
+    }
+
+    /// Returns whether that is news.
+    pub(super) fn report_lost_directory(&mut self, obstacle: &Obstacle) -> bool {
+        let is_news = !std::mem::replace(&mut self.has_lost_directory, true);
+        if is_news {
+            self.emit(&Event::warn("directory_lost").with("why", obstacle));
+        }
+        is_news
     }
 
     /// Warns of each newly abandoned algorithm that the program has.

@@ -3,6 +3,7 @@
 
 use super::catch_up::{Offer, Response, Step, Time, Transfer};
 use super::clients::connections::Connections;
+use super::peers::Peer;
 use super::transfer::{Received, StateReceiver};
 use super::{Protocol, Server};
 use crate::batch::Batch;
@@ -41,7 +42,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     }
 
     pub(super) fn ask_for_log(&mut self, source: usize, clients: &mut impl Network) {
-        let Some(link) = self.lively_link(source, clients) else { return };
+        let Some(link) = self.link(source, clients) else { return };
         if self.catch_up.take_comparison() {
             self.ask_for_history(source, clients);
         }
@@ -131,6 +132,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     #[cold]
     pub(super) fn advance_fetch(&mut self, clients: &mut impl Network) {
+        let is_in_doubt = |peer: &Peer| peer.link.is_some() && peer.redial.is_in_doubt(self.now);
+        self.catch_up.note_link(|source| is_in_doubt(&self.peers.list[source]));
+
         match self.catch_up.step(self.useless_slots(), self.time()) {
             Step::Wait => {}
             Step::Discard(transfer) => self.env.free(Some(transfer)),

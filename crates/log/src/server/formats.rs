@@ -90,7 +90,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     #[cold]
     pub(super) fn refuse_release_of(&mut self, who: usize) {
         self.table.note_disconnect(who, self.now);
-        self.peers.list[who].redial.note_stranger();
+        self.peers.list[who].redial.hurry();
         self.peers.list[who].is_outdated = true;
 
         if self.may_write() {

@@ -70,6 +70,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let obstacle = self.renewal.has_expired().then_some(Obstacle::Certificate).or(obstacle);
         let dispute = self.replica.dispute();
         let obstacle = dispute.map(|slot| Obstacle::Dispute { slot }).or(obstacle);
+        let obstacle = self.lost_directory().or(obstacle);
         self.events.report_wait(self.now, obstacle.as_ref());
         // The watchdog has logged this one.
         let obstacle = obstacle.or(self.replica.activity().is_overdue().then_some(Obstacle::Turn));
@@ -148,7 +149,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let obstacle = obstacle.or_else(|| self.warm_up.review(facts));
 
         // In an idle cluster no frame shows the lag.
-        if (obstacle == Some(Obstacle::Lag) || self.replica.lacks_founding() || self.is_voteless())
+        let has_no_vote = self.is_voteless() || self.disk.as_ref().is_some_and(Disk::is_lost);
+        if (obstacle == Some(Obstacle::Lag) || self.replica.lacks_founding() || has_no_vote)
             && let Some(source) = self.table.ahead_of(applied, self.now)
         {
             self.catch_up.ask_soon(source, self.time());
@@ -177,8 +179,24 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         decision
     }
 
+    /// Looks whether the data directory is still there, and warns at once if it is not.
+    pub(super) fn review_directory(&mut self) {
+        if self.disk.as_mut().is_some_and(Disk::notice_loss)
+            && let Some(obstacle) = self.lost_directory()
+            && self.events.report_lost_directory(&obstacle)
+        {
+            self.push_heartbeat();
+        }
+    }
+
+    pub(super) fn lost_directory(&self) -> Option<Obstacle> {
+        let disk = self.disk.as_ref().filter(|disk| disk.is_lost())?;
+        Some(Obstacle::LostDirectory(disk.directory().into()))
+    }
+
     fn role(&self) -> Role {
         match self.replica.is_member() {
+            true if self.disk.as_ref().is_some_and(Disk::is_lost) => Role::Starting,
             true if self.handover.is_closing() => Role::Closing,
             true if self.replica.leader() == self.me => Role::Leader,
             true => Role::Follower,

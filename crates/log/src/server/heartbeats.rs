@@ -53,6 +53,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             // The program has found it between two commands.
             self.replica.fail_machine(MachineStep::Apply { slot: self.replica.applied() });
         }
+        self.review_directory();
         self.compare_states(clients);
         self.expire_request();
         self.propose_charter();
@@ -72,13 +73,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
         self.timing.peers.ask_all(self.now, self.replica.elected());
         self.send_scouts(clients);
+        self.close_superseded_calls(clients);
         for to in self.peers.others() {
-            let excused = self.timing.first_answer_delay(to);
-            let peer = &mut self.peers.list[to];
-            if let Some(link) = peer.link.filter(|_| peer.redial.take_due(self.now, excused)) {
-                clients.cut(link);
-            } else if let Some(link) =
-                self.link(to, clients).filter(|_| !self.table.owes_answer(to))
+            if !self.review_link(to, clients)
+                && let Some(link) = self.link(to, clients).filter(|_| !self.table.owes_answer(to))
             {
                 self.send_heartbeat(to, link, clients);
             }
@@ -191,7 +189,15 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 self.connections.all.get_mut(&from)
             {
                 freshness.note_heartbeat(beat.time);
-                *credentials = Some(beat.credentials.clone().into());
+                let is_first = credentials.replace(beat.credentials.clone().into()).is_none();
+                if let Some((sender, their_time)) = beat.from.zip(beat.time) {
+                    freshness.note_answer(self.now);
+                    if is_first {
+                        self.callers.note_call(beat.run, their_time, from);
+                        let member = self.members.place(sender.identity);
+                        member.into_iter().for_each(|who| self.peers.list[who].redial.hurry());
+                    }
+                }
             }
             self.hear_call(from, beat);
         }
@@ -258,10 +264,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         if !self.check_heartbeat(&beat, Route::Answer) {
             // It counts as silent, and is asked again.
             self.table.note_disconnect(who, self.now);
-            self.peers.list[who].redial.note_stranger();
+            self.peers.list[who].redial.hurry();
             return self.check_own_cluster();
         }
-        self.peers.list[who].redial.note_member();
+        self.peers.list[who].redial.note_peer();
         self.compare_answer(who, &beat);
         self.hear_founding(who, &beat);
         self.hear_program(who, beat.program);

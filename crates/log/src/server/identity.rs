@@ -24,6 +24,7 @@ use super::clients::connections::Connection;
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::cluster::holders::Tenure;
+use crate::cluster::members::ClusterNames;
 use crate::cluster::witness::{Confirmation, Finding};
 use crate::cluster::{Charter, ClusterId, Credentials, Mismatch};
 use crate::error::ReplicaError;
@@ -435,12 +436,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             return;
         }
         self.identity.naming = naming;
-        let old = self.members.cluster();
-        let new = if injected(Bug::IdentityUnchecked) {
-            old.clone()
-        } else {
-            format!("{old} {}", charter.id)
-        };
+        let names = ClusterNames::new(self.members.epoch, charter.id);
+        let old = names.without_identity;
+        let new = if injected(Bug::IdentityUnchecked) { old.clone() } else { names.of_slots };
         let (name, alias) = match naming {
             Naming::Accepting => (&*old, Some(&*new)),
             Naming::Sending { .. } => (&*new, Some(&*old)),

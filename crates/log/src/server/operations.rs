@@ -5,6 +5,7 @@
 //! | remove, transfer | the leader is asked, again and again | this replica has applied the change |
 //! | retry the ordering | the heartbeats carry the request | this replica has applied the seal |
 //! | backup | the state is frozen once it has all that is applied | the file is durable, or the last part is sent |
+//! | backup after the loss of the directory | the same, or without a barrier if none passes | the same |
 //! | finalize | needs none | every member that answers knows of it |
 //! | snapshot | needs none | the data directory has one with all that was applied at the request |
 
@@ -35,6 +36,8 @@ const REPEAT: u64 = 200_000_000;
 /// How long a successor has to become able to lead, in nanoseconds. Heartbeats report that ten
 /// times meanwhile.
 const SUCCESSOR_TIMEOUT: u64 = 2_000_000_000;
+/// How long a backup waits for its barrier at a replica that has lost its directory.
+const RESCUE_DELAY: u64 = 2_000_000_000;
 /// A successor may be this many slots behind.
 const MAX_SUCCESSOR_LAG: u64 = 1024;
 
@@ -257,6 +260,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             _ => {}
         }
         if matches!(task.stage, Stage::Barrier(barrier) if self.replica.reads.has_passed(barrier) || injected(Bug::BackupWithoutBarrier))
+            || self.rescues_state(task)
         {
             task.stage = Stage::Current { since: self.now, applied: self.replica.applied() };
         }
@@ -283,6 +287,16 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             }
             _ => Step::Wait,
         }
+    }
+
+    /// Without a majority of directories no barrier passes, and nothing more is acknowledged. The
+    /// state in memory is then saved, once it has all that the others have applied.
+    fn rescues_state(&self, task: &Task) -> bool {
+        matches!(task.action, Action::BackupTo(_) | Action::StreamBackup)
+            && matches!(task.stage, Stage::Barrier(_))
+            && self.lost_directory().is_some()
+            && self.now >= task.started_at + RESCUE_DELAY
+            && self.table.furthest(self.now) <= Some(self.replica.applied())
     }
 
     fn step_removal(&mut self, task: &mut Task, name: String, clients: &mut impl Network) -> Step {
@@ -356,6 +370,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     }
 
     fn step_snapshot(&mut self, stage: &mut Stage) -> Step {
+        if let Some(obstacle) = self.lost_directory() {
+            return fail(OperationError::CopyFailed(obstacle.to_string()));
+        }
         let Some(disk) = &mut self.disk else { return fail(OperationError::NoDataDirectory) };
         let Stage::Snapshot { applied, full, failed } = *stage else {
             *stage = Stage::Snapshot {

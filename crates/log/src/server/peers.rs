@@ -7,7 +7,6 @@ use super::authentication::Trust;
 use super::clients::connections::{Connection, Flow};
 use super::clients::freshness::Freshness;
 use super::log_request::LogRequest;
-use super::redial::Redial;
 use super::{Protocol, Server};
 use crate::cluster::Credentials;
 use crate::cluster::directory::{Directory, Endpoints};
@@ -20,11 +19,7 @@ use crate::platform::network::Network;
 use heardof_core::Pid;
 use heardof_core::value::encoded;
 use heardof_net::{Address, ClientId, Endpoint};
-
-/// How long a replica may owe an answer before it is called anew, in nanoseconds. After a while
-/// without a network, a connection is silent for as long again: the system tries it less and less
-/// often.
-const SILENT: u64 = 1_000_000_000;
+use heardof_node::redial::{OVERDUE, Redial};
 
 /// What this server knows of all replicas, itself included, by process id.
 pub(super) struct Peers {
@@ -43,12 +38,12 @@ pub(super) struct Peer {
     /// The connection that this server has opened to it.
     pub(super) link: Option<ClientId>,
     pub(super) redial: Redial,
+    /// A second one, while the link is silent.
+    pub(super) probe: Option<ClientId>,
     /// What it has last shown on that connection.
     pub(super) credentials: Option<Credentials>,
     /// What this server has asked for on that connection.
     pub(super) log_request: LogRequest,
-    /// Since when it owes an answer.
-    owes_since: Option<u64>,
     /// When commands were last sent to it.
     forwarded_at: u64,
     /// It has gone on to the next epoch.
@@ -71,9 +66,9 @@ impl Peers {
                 endpoints,
                 link: None,
                 redial: Redial::default(),
+                probe: None,
                 credentials: None,
                 log_request: LogRequest::default(),
-                owes_since: None,
                 forwarded_at: 0,
                 has_moved: false,
                 is_outdated: false,
@@ -107,8 +102,17 @@ impl Peers {
         (0..self.list.len()).filter(move |other| *other != me)
     }
 
-    pub(super) fn note_answer(&mut self, who: usize) {
-        self.list[who].owes_since = None;
+    /// A connection that is no link has brought the answer that a probe asks for.
+    pub(super) fn note_probe_answer(&mut self, connection: ClientId, now: u64) {
+        let probed = self.list.iter_mut().filter(|peer| peer.probe == Some(connection));
+        probed.for_each(|peer| peer.redial.note_probe_answer(now));
+    }
+
+    pub(super) fn note_probe_end(&mut self, connection: ClientId) {
+        for peer in self.list.iter_mut().filter(|peer| peer.probe == Some(connection)) {
+            peer.probe = None;
+            peer.redial.hurry();
+        }
     }
 
     /// Ends the connection to a replica. The next message opens a new one.
@@ -173,7 +177,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
             // No heartbeat leaves while one is unanswered, so the commands would seem stale.
             let last = std::mem::replace(&mut self.peers.list[to.index()].forwarded_at, self.now);
-            if self.now - last > SILENT && self.table.owes_answer(to.index()) {
+            if self.now - last > OVERDUE && self.table.owes_answer(to.index()) {
                 self.send_untimed_heartbeat(to.index(), link, clients);
             }
             clients.send(link, &out);
@@ -199,24 +203,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         if peer.credentials.take().is_some() {
             self.histories.forget(to, self.now);
         }
-    }
-
-    /// A connection for a request: a new one if the last request was not answered for long.
-    pub(super) fn lively_link(
-        &mut self,
-        to: usize,
-        clients: &mut impl Network,
-    ) -> Option<ClientId> {
-        let peer = &mut self.peers.list[to];
-        let patience = SILENT + self.timing.answer_delay() + self.timing.allowance();
-        if peer.owes_since.is_some_and(|since| self.now.saturating_sub(since) > patience)
-            && let Some(silent) = peer.link.take()
-        {
-            clients.cut(silent);
-            peer.owes_since = None;
-        }
-        peer.owes_since.get_or_insert(self.now);
-        self.link(to, clients)
     }
 
     /// A connection with a replica, new if need be.

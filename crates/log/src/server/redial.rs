@@ -1,64 +1,79 @@
-//! When the link to a member is given up, so that the next one looks its name up again. For example,
-//! its IP address has passed to a process that accepts connections and never answers.
+//! Carries out the [rule](heardof_node::redial) by which a link to a client address is dialled again.
+//! For example, the link to a member is silent for a second, a second connection gets an answer, and
+//! so the link is replaced.
+//!
+//! The callee closes the old connection when the new one arrives, for its end may never reach it.
 
+use super::clients::connections::Connection;
+use super::{Protocol, Server};
 use crate::injected_bug::{Bug, injected};
-use heardof_node::lineage::SILENT;
+use crate::machine::InnerMachine;
+use crate::message::Message;
+use crate::platform::network::Network;
+use heardof_core::Pid;
+use heardof_net::ClientId;
+use heardof_node::redial::Step;
+use std::collections::BTreeMap;
 
-/// The wait doubles so often while links stay silent, because the member may only be slow.
-const MAX_DOUBLINGS: u32 = 4;
-
+/// The latest connection of each replica that has called.
 #[derive(Default)]
-pub(super) struct Redial {
-    link: Link,
-    doublings: u32,
+pub(super) struct Callers {
+    /// By run: the caller's time in its first heartbeat, and the connection.
+    latest: BTreeMap<u64, (u64, ClientId)>,
+    superseded: Vec<ClientId>,
 }
 
-#[derive(Default)]
-enum Link {
-    /// The member has answered on it, or there is none.
-    #[default]
-    Settled,
-    /// It was opened at this time.
-    Unanswered(u64),
-    /// The member is known to be elsewhere.
-    Outdated,
-}
-
-impl Redial {
-    pub(super) fn note_call(&mut self, now: u64) {
-        self.link = Link::Unanswered(now);
-    }
-
-    pub(super) fn note_member(&mut self) {
-        *self = Redial::default();
-    }
-
-    /// A replica of another cluster has answered.
-    pub(super) fn note_stranger(&mut self) {
-        self.doublings = 0;
-    }
-
-    pub(super) fn note_move(&mut self) {
-        *self = Redial { link: Link::Outdated, doublings: 0 };
-    }
-
-    /// Whether to end the link now. Slow turns and transfers explain a silence of `excused`.
-    pub(super) fn take_due(&mut self, now: u64, excused: u64) -> bool {
-        match self.link {
-            _ if injected(Bug::WrongCalleeKept) => return false,
-            Link::Unanswered(since) if (now - since).saturating_sub(excused) > self.timeout() => {
-                self.doublings = MAX_DOUBLINGS.min(self.doublings + 1)
-            }
-            Link::Outdated => {}
-            Link::Unanswered(_) | Link::Settled => return false,
+impl Callers {
+    /// A replica has one link to each other one. After a pause, its calls are read in any order.
+    pub(super) fn note_call(&mut self, run: u64, their_time: u64, connection: ClientId) {
+        let call = (their_time, connection);
+        let latest = self.latest.entry(run).or_insert(call);
+        if *latest != call {
+            self.superseded.push(call.min(*latest).1);
+            *latest = call.max(*latest);
         }
-
-        self.link = Link::Settled;
-        true
     }
 
-    fn timeout(&self) -> u64 {
-        SILENT << self.doublings
+    pub(super) fn note_disconnect(&mut self, connection: ClientId) {
+        self.latest.retain(|_, (_, latest)| *latest != connection);
+    }
+}
+
+impl<S: InnerMachine, F: Protocol> Server<S, F> {
+    pub(super) fn close_superseded_calls(&mut self, clients: &mut impl Network) {
+        self.callers.superseded.drain(..).for_each(|connection| clients.cut(connection));
+    }
+
+    /// Is called before each heartbeat for this replica. Returns whether its link has been closed.
+    pub(super) fn review_link(&mut self, to: usize, clients: &mut impl Network) -> bool {
+        let peer = &mut self.peers.list[to];
+        let step = match peer.link {
+            Some(_) if !injected(Bug::WrongCalleeKept) => {
+                // A heartbeat is either sent now, or still unanswered.
+                peer.redial.note_question(self.now);
+                peer.redial.review(self.now, self.timing.excused_silence(to))
+            }
+            _ => Step::Keep,
+        };
+
+        if let Some(probe) =
+            peer.probe.take_if(|_| step == Step::Probe || !peer.redial.awaits_probe())
+        {
+            clients.cut(probe);
+        }
+        match step {
+            Step::Keep => {}
+            Step::Probe => {
+                peer.probe = clients.call(Pid::new(to), &peer.endpoints.clients).ok();
+                if let Some(probe) = peer.probe {
+                    self.connections.all.insert(probe, Connection::Called);
+                    // The callee learns nothing from this question.
+                    clients.send(probe, &Message::AskVersion.to_bytes());
+                }
+            }
+            Step::Replace => peer.link.into_iter().for_each(|link| clients.cut(link)),
+        }
+        step == Step::Replace
     }
 }
 
@@ -67,19 +82,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_link_without_the_member_is_given_up() {
-        let mut redial = Redial::default();
-        for timeout in [1, 2, 4, 8, 16, 16].map(|factor| factor * SILENT) {
-            redial.note_call(10);
-            assert!(!redial.take_due(15 + timeout, 5));
-            assert!(redial.take_due(16 + timeout, 5));
+    fn the_later_call_of_a_run_supersedes_the_earlier_one() {
+        let mut callers = Callers::default();
+        for (run, their_time, connection) in [(7, 10, 1), (8, 0, 2), (7, 30, 3), (7, 20, 4)] {
+            callers.note_call(run, their_time, connection);
         }
-
-        redial.note_call(10);
-        redial.note_member();
-        assert!(!redial.take_due(100 * SILENT, 0));
-
-        redial.note_move();
-        assert!(redial.take_due(100 * SILENT, 0));
+        callers.note_disconnect(2);
+        callers.note_call(8, 40, 5);
+        assert_eq!(callers.superseded, [1, 4]);
     }
 }

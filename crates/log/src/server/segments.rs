@@ -15,6 +15,7 @@ mod thrift;
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::cluster::ClusterId;
+use crate::cluster::members::ClusterNames;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
@@ -110,7 +111,7 @@ impl<'a, S: InnerMachine, F: Protocol> Segmented<'a, S, F> {
 
     #[cold]
     fn name_cluster(&mut self, id: ClusterId) {
-        let name = format!("{} {id} segments 1", self.server.members.cluster());
+        let name = ClusterNames::new(self.server.members.epoch, id).of_segments;
         let digest = digest_bytes(name.as_bytes());
         self.cluster = Some((name, digest));
     }
@@ -546,5 +547,9 @@ impl<S: InnerMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
 
     fn refused(&mut self, refused: &Refused) {
         self.server.refused(refused);
+    }
+
+    fn expects(&self, cluster: u64) -> bool {
+        self.server.expects(cluster)
     }
 }

@@ -3,7 +3,7 @@
 
 use super::clients::connections::{Connection, WAITING};
 use super::clients::embedded::Sessions;
-use super::{Protocol, Server, catch_up};
+use super::{Protocol, Server, catch_up, refusals};
 use crate::batch::Batch;
 use crate::disk::Disk;
 use crate::events::Event;
@@ -54,6 +54,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         let mut extensions = Extensions::default();
         extensions.certificates = self.operations.control.certificates.clone();
         extensions.run = Some(self.table.own_run());
+        extensions.change_period = refusals::CHANGE_PERIOD;
         extensions
     }
 
@@ -97,7 +98,8 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
 
     fn sync(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> Result<bool, NetError> {
         let is_postponed = self.postpones_snapshot();
-        let Some(disk) = &mut self.disk else {
+        let Some(disk) = self.disk.as_mut().filter(|disk| !disk.is_lost()) else {
+            self.disk.iter().for_each(|lost| lost.drop_entries(&mut self.replica));
             if self.commit_timer.is_due(&self.replica, now, self.env.size_divisor) {
                 self.replica.commit_storage();
             }
@@ -159,7 +161,11 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     }
 
     fn refused(&mut self, refused: &Refused) {
-        self.events.emit(&Event::warn("refused").with("why", refused));
+        self.report_refusal(refused);
+    }
+
+    fn expects(&self, cluster: u64) -> bool {
+        self.may_be_own_name(cluster)
     }
 
     fn certified(&mut self, client: ClientId, names: &[String]) {
@@ -190,6 +196,8 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                 self.operators.note_disconnect(client);
                 self.authentication.note_disconnect(client);
                 self.scout.note_disconnect(client);
+                self.callers.note_disconnect(client);
+                self.peers.note_probe_end(client);
                 if let Some(to) = self.peers.at(client) {
                     let peer = Pid::new(to);
                     let has_commands = peer == self.replica.forwards_to();

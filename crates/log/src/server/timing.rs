@@ -168,8 +168,9 @@ impl Timing {
         self.delays.round_trip + TURNS_PER_ROUND * self.turn()
     }
 
-    /// The same for the first answer of this replica on a new connection.
-    pub(super) fn first_answer_delay(&self, who: usize) -> u64 {
+    /// How long the link to this replica may be silent because of known turns and transfers. A new
+    /// connection takes several turns of the callee.
+    pub(super) fn excused_silence(&self, who: usize) -> u64 {
         let turns = TURNS_PER_TIMEOUT * self.peers.turn_of(who);
         (self.answer_delay() + turns).saturating_add(self.allowance())
     }
@@ -454,7 +455,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
         let open_bytes = self.replica.forwarded_bytes();
         if self.timing.upload.update(now, open_bytes, self.replica.own_applied()) {
-            self.timing.peers.note_bulk(self.replica.forwards_to(), now);
+            let route = self.replica.forwards_to();
+            self.timing.peers.note_bulk(route, now);
+            // A replica of 0.1.7 sends no receipts.
+            self.peers.list[route.index()].redial.note_input();
         }
 
         // Without a majority, elections and copies of commands would only fill the journal.

@@ -173,6 +173,12 @@ impl World {
         }
     }
 
+    /// The most commands that any client has seen, and their hash.
+    pub(super) fn last_seen(&self) -> (u32, u64) {
+        let oracle = self.oracle.borrow();
+        oracle.hashes.last_key_value().map_or((0, 0), |(count, hash)| (*count, *hash))
+    }
+
     /// Takes a backup, often at a host that has missed writes. If that succeeds, it must restore to
     /// all that any client had seen before.
     pub(super) fn take_backup(&mut self, host: usize) -> Option<Vec<u8>> {
@@ -182,12 +188,7 @@ impl World {
                 Some((self.now() + 5 * TIMEOUT, Cut::Isolate(host)));
             self.run_for(4 * TIMEOUT);
         }
-        let seen = self
-            .oracle
-            .borrow()
-            .hashes
-            .last_key_value()
-            .map_or((0, 0), |(count, hash)| (*count, *hash));
+        let seen = self.last_seen();
         let call = self.call(host, Action::StreamBackup);
         let is_local = matches!(call, Call::Handle(..));
         self.disturb(host);

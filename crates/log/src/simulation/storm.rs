@@ -31,6 +31,7 @@ enum Fault {
     Restart,
     FullDisk,
     LoseData,
+    LoseDirectory,
     Join,
     Remove,
     ForeignDirectory,
@@ -77,6 +78,7 @@ const ON_DISK: &[Fault] = {
         FullDisk,
         LoseData,
         LoseData,
+        LoseDirectory,
         Join,
         Join,
         Join,
@@ -224,7 +226,8 @@ impl World {
         match fault {
             Fault::Weather => self.change_weather(),
             Fault::DeadConnections => {
-                let may_stay_behind = self.shape.has_disks && members.len() >= 3 + *pending_removals;
+                let may_stay_behind =
+                    self.shape.has_disks && members.len() >= 3 + *pending_removals;
                 self.kill_connections(host, may_stay_behind)
             }
             Fault::Pause => self.hosts[host]
@@ -251,6 +254,11 @@ impl World {
                 }
                 self.lose_data(host);
             }
+            Fault::LoseDirectory if members.len() >= 3 && *pending_removals == 0 => {
+                self.check();
+                self.lose_directory(host);
+            }
+            Fault::LoseDirectory => {}
             Fault::Join if self.hosts.len() < MAX_MEMBERS + 2 && members.len() < MAX_MEMBERS => {
                 self.join()
             }

@@ -20,6 +20,7 @@ fn random_runs_lose_no_acknowledged_write() {
         "reads",
         "rounds replayed",
         "dead connections",
+        "directories lost under a replica",
         "joins",
         "removals",
         "crashes of joiners",

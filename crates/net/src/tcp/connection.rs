@@ -2,6 +2,7 @@
 //! call for p1 ends when p2 answers it.
 
 use super::introduction::{Introduction, Opening};
+use super::traffic::Traffic;
 use super::{LENGTH, READ};
 use crate::error::would_block;
 use crate::refused::{Losses, Origin, Receiver, Remote, Why};
@@ -37,6 +38,9 @@ pub(super) struct Connection {
     pub(super) more: bool,
     /// The peer has closed it: there is an end to be read.
     pub(super) closed: bool,
+    pub(super) traffic: Traffic,
+    /// The first bytes of a probe, while its TLS handshake lasts.
+    pub(super) unsent: Vec<u8>,
 }
 
 /// What reading needs besides the connection.
@@ -68,6 +72,8 @@ impl Connection {
             blocked: None,
             more: false,
             closed: false,
+            traffic: Traffic::default(),
+            unsent: vec![],
         }
     }
 
@@ -90,6 +96,7 @@ impl Connection {
                 Err(error) if error.kind() == ErrorKind::Interrupted => continue,
                 Err(error) => return Err(error),
             };
+            self.traffic.note_read(got);
             let used = self.frames(had + got, reading, receiver)?;
             // On a narrow link, a frame of a peer may take longer than a stall.
             if used > 0 || had == 0 || self.origin == Origin::Peer {
@@ -116,7 +123,12 @@ impl Connection {
         let mut rest = &reading.buffer[..filled];
         while let Some((length, after)) = rest.split_first_chunk::<LENGTH>() {
             let length = u32::from_le_bytes(*length) as usize;
-            if length > MAX_FRAME {
+            if !(1..=MAX_FRAME).contains(&length) {
+                if length == 0 && self.remote.is_some() {
+                    // A receipt.
+                    rest = after;
+                    continue;
+                }
                 return Err(self.refuse(self.with, Why::NoFrames, reading.losses));
             }
             let Some((bytes, after)) = after.split_at_checked(length) else { break };
@@ -124,7 +136,13 @@ impl Connection {
 
             let remote = match self.remote {
                 Some(remote) => remote,
-                None => match self.identify(bytes, reading.n, reading.opening, reading.losses)? {
+                None => match self.identify(
+                    bytes,
+                    reading.n,
+                    reading.opening,
+                    reading.losses,
+                    receiver,
+                )? {
                     // An introduction is not for the node.
                     Remote { run: Some(_), .. } => continue,
                     remote => remote,
@@ -147,9 +165,14 @@ impl Connection {
         n: usize,
         opening: &Opening,
         losses: &mut Losses,
+        receiver: &impl Receiver,
     ) -> io::Result<Remote> {
         let process = match self.stream.hello(frame, n) {
             Ok(process) if self.with.is_none_or(|called| called == process) => process,
+            // The ids of another configuration mean other processes.
+            _ if !opening.is_of_cluster(frame) && receiver.expects(frame) => {
+                return Err(ErrorKind::ConnectionAborted.into());
+            }
             Ok(claims) => return Err(self.refuse(self.with, Why::Claims { claims }, losses)),
             Err((holder, why)) => return Err(self.refuse(self.with.or(holder), why, losses)),
         };
@@ -161,7 +184,7 @@ impl Connection {
                 return Err(self.refuse(Some(process), Why::EarlierRelease, losses));
             };
             if !self.called {
-                self.answer(&opening.introduction(process));
+                self.begin_with(&opening.introduction(process));
                 if theirs.receiver != opening.process() {
                     // Its frames are for another process. The caller reports that.
                     return Err(ErrorKind::ConnectionAborted.into());
@@ -175,11 +198,21 @@ impl Connection {
         Ok(remote)
     }
 
-    /// A new connection has room for its first frame. If the write fails, the caller is gone, and
-    /// what it has sent can still be read.
-    fn answer(&mut self, frame: &[u8]) {
-        let length = frame.len() as u32;
-        let _ = self.stream.write_all(&[&length.to_le_bytes()[..], frame].concat());
+    /// Sends the first frame, for which a new connection has room.
+    pub(super) fn begin_with(&mut self, frame: &[u8]) {
+        self.unsent = [&(frame.len() as u32).to_le_bytes()[..], frame].concat();
+        self.write_first_frame();
+    }
+
+    /// If the write fails, either TLS is not established yet, or the peer is gone and what it has
+    /// sent can still be read.
+    #[cold]
+    pub(super) fn write_first_frame(&mut self) {
+        if !self.stream.write_all(&self.unsent).is_err_and(|error| would_block(&error))
+            || !self.called
+        {
+            self.unsent = vec![];
+        }
     }
 
     /// What came is refused, and the connection ends.

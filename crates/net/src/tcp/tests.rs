@@ -1,3 +1,5 @@
+mod redial;
+
 use super::Opening;
 use crate::refused::{Origin, Receiver, Remote, Why};
 use crate::tls::{Callee, Tls};

@@ -98,7 +98,7 @@ impl Secured {
                 Ok(holder) => self.holder = Some(holder),
                 Err(why) => {
                     return Err(
-                        self.refuse(Why::Certificate { why: format!("its certificate is {why}") })
+                        self.refuse(Why::Holder { why: format!("its certificate is {why}") })
                     );
                 }
             }
@@ -135,7 +135,7 @@ fn why(error: rustls::Error) -> Why {
             let found: Vec<&str> =
                 presented.iter().map(|name| name.split('"').nth(1).unwrap_or(name)).collect();
             let found = if found.is_empty() { "none".into() } else { found.join(", ") };
-            Why::Certificate {
+            Why::Holder {
                 why: format!(
                     "expected a certificate for {}, found one for {found}",
                     expected.to_str()

@@ -4,9 +4,17 @@
 
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::Path;
+use std::sync::Arc;
 
 /// An exclusive lock, which is released when this is dropped.
-pub type Lock = Box<dyn Send + Sync>;
+pub type Lock = Arc<dyn HeldLock>;
+
+/// The lock on a file.
+pub trait HeldLock: Send + Sync {
+    /// False if its path no longer leads to that file. For example, the directory was deleted or
+    /// moved, or a mount covers it.
+    fn is_in_place(&self) -> bool;
+}
 
 /// How a file is opened.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

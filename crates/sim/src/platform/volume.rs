@@ -4,7 +4,7 @@
 //! few changes of the directory. For example, it can undo a rename that no directory sync follows.
 
 use super::random::Random;
-use heardof_node::disk::{File, FileSystem, Lock, Mode};
+use heardof_node::disk::{File, FileSystem, HeldLock, Lock, Mode};
 use std::borrow::BorrowMut;
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -77,6 +77,8 @@ pub struct Content {
     names: Names,
     /// The directory at the last sync and after each change since, without its present state.
     earlier_names: Vec<Names>,
+    /// How often another directory has taken the place of this one.
+    replacements: u64,
     /// Only the process with this number has access.
     process: u64,
     /// The process dies before the change after this many.
@@ -119,6 +121,17 @@ impl Content {
         match data {
             Some(data) => self.damage(name, |bytes| *bytes = data),
             None => _ = self.names.remove(name),
+        }
+    }
+
+    /// Puts a directory with these files in the place of this one. Open files go on working.
+    pub fn replace_directory(&mut self, files: BTreeMap<String, Vec<u8>>) {
+        self.replacements += 1;
+        self.earlier_names.clear();
+        self.names.clear();
+        for (name, data) in files {
+            self.names.insert(name, self.inodes.len());
+            self.inodes.push(Inode { durable: data.clone(), data, dirty: 0..0 });
         }
     }
 
@@ -285,7 +298,8 @@ impl<C: BorrowMut<Content> + Send + 'static> FileSystem for Mount<C> {
     }
 
     fn lock(&self, _: &Path) -> io::Result<Option<Lock>> {
-        Ok(Some(Box::new(())))
+        let replacements = (*lock(&self.volume)).borrow().replacements;
+        Ok(Some(Arc::new(DirectoryLock { volume: self.volume.clone(), replacements })))
     }
 
     fn open(&self, path: &Path, mode: Mode) -> io::Result<Box<dyn File>> {
@@ -325,6 +339,17 @@ impl<C: BorrowMut<Content> + Send + 'static> FileSystem for Mount<C> {
         self.changing(|content| {
             content.change_names().remove(&name(path)).map(drop).ok_or(ErrorKind::NotFound.into())
         })
+    }
+}
+
+struct DirectoryLock<C> {
+    volume: Volume<C>,
+    replacements: u64,
+}
+
+impl<C: BorrowMut<Content> + Send> HeldLock for DirectoryLock<C> {
+    fn is_in_place(&self) -> bool {
+        (*lock(&self.volume)).borrow().replacements == self.replacements
     }
 }
 

@@ -20,6 +20,7 @@ enum Event {
     Applied(u64),
     Installed(usize),
     Disconnect(usize),
+    LinkInDoubt(bool),
 }
 
 /// What it does in the turn of the last event.
@@ -64,6 +65,7 @@ fn reaction(events: &[Event]) -> String {
             }
             Applied(slots) => applied = slots,
             Installed(source) => catch_up.note_installed(source),
+            LinkInDoubt(is_in_doubt) => catch_up.note_link(|_| is_in_doubt),
             Disconnect(source) => catch_up.note_disconnect(source, time.now),
         }
 
@@ -118,6 +120,9 @@ fn it_fetches_one_state_at_a_time() {
         (&[Offers(1), After(1000)], "cut 1, ask 1"),
         (&[Offers(1), After(1000), After(1000)], "cut 1, ask 2"),
         (&[Offers(1), Disconnect(1), After(100)], "cut 1, ask 1"),
+        (&[Offers(1), LinkInDoubt(true), After(2499)], ""),
+        (&[Offers(1), LinkInDoubt(true), After(2500)], "cut 1, ask 2"),
+        (&[Offers(1), LinkInDoubt(true), After(1800), LinkInDoubt(false)], "cut 1, ask 1"),
         (&[CannotCopy(1), Offers(2)], ""),
         (&[CannotCopy(1), After(100)], "ask 2"),
         (&[CannotCopy(1), After(100), LogEnd(2)], "level"),

@@ -4,8 +4,11 @@
 //! A caller sends several heartbeats in each second. So bytes after a long silence are stale until a
 //! heartbeat shows that the caller's clock has advanced as well. Stale commands are ignored, and
 //! their sender repeats those that are still wanted.
+//!
+//! While its heartbeats wait behind an upload, a replica gets [receipts](heardof_node::redial).
 
 use heardof_node::lineage::SILENT;
+use heardof_node::redial::RECEIPT_INTERVAL;
 
 /// Times are nanoseconds.
 #[derive(Clone, Copy, Default)]
@@ -15,6 +18,8 @@ pub(crate) struct Freshness {
     their_time: u64,
     /// The length of the silence before stale bytes; 0 if the bytes are fresh.
     gap: u64,
+    /// From when on bytes get a receipt; `None` for an operator, which expects none.
+    receipt_at: Option<u64>,
 }
 
 impl Freshness {
@@ -33,6 +38,21 @@ impl Freshness {
             self.their_time = their_time.unwrap_or(0);
             self.gap = 0;
         }
+    }
+
+    /// A heartbeat of a replica is answered.
+    pub(crate) fn note_answer(&mut self, now: u64) {
+        self.receipt_at = Some(now + RECEIPT_INTERVAL);
+    }
+
+    /// Whether the bytes that have just arrived need a receipt.
+    #[inline]
+    pub(crate) fn take_receipt(&mut self, now: u64) -> bool {
+        let is_due = self.receipt_at.is_some_and(|at| now >= at);
+        if is_due {
+            self.note_answer(now);
+        }
+        is_due
     }
 
     #[inline]

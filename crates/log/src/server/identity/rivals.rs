@@ -27,6 +27,7 @@ struct Rival {
     member: usize,
     doubt: Doubt,
     arrived_at: u64,
+    heard_at: u64,
     /// Its last heartbeat, which counts if the member turns out to be gone.
     beat: Box<Heartbeat>,
 }
@@ -51,20 +52,24 @@ impl Rivals {
         !self.0.is_empty() && self.0.values().any(|rival| Some(rival.beat.run) == run)
     }
 
-    fn unverified(&self, member: usize) -> Vec<(ClientId, Box<Heartbeat>)> {
+    fn unverified(&self, member: usize) -> Vec<(ClientId, Box<Heartbeat>, u64)> {
         let is_open = |rival: &Rival| rival.member == member && rival.doubt == Doubt::Unverified;
         let open = self.0.iter().filter(|(_, rival)| is_open(rival));
-        open.map(|(connection, rival)| (*connection, rival.beat.clone())).collect()
+        open.map(|(connection, rival)| (*connection, rival.beat.clone(), rival.heard_at)).collect()
     }
 }
 
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Takes the heartbeat of a replica that has called, unless that is a rival or foreign.
     pub(in crate::server) fn hear_call(&mut self, from: ClientId, beat: &Heartbeat) {
+        self.judge_call(from, beat, self.now);
+    }
+
+    fn judge_call(&mut self, from: ClientId, beat: &Heartbeat, heard_at: u64) {
         let before = self.rivals.0.remove(&from);
         let arrived_at = before.as_ref().map_or(self.now, |rival| rival.arrived_at);
 
-        if let Some((member, doubt)) = self.doubt_about(beat, arrived_at) {
+        if let Some((member, doubt)) = self.doubt_about(beat, arrived_at, heard_at) {
             match (before.map(|rival| rival.doubt), doubt) {
                 // The next answer of the member decides.
                 (None, Doubt::Unverified) => self.heartbeats.hurry(),
@@ -74,7 +79,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 (Some(_), _) => {}
             }
             let beat = beat.clone().into();
-            self.rivals.0.insert(from, Rival { member, doubt, arrived_at, beat });
+            self.rivals.0.insert(from, Rival { member, doubt, arrived_at, heard_at, beat });
             return;
         }
 
@@ -91,7 +96,12 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     /// The member whose name a caller uses, if the caller is not that member. Names mean something
     /// only within a cluster that has its identity.
-    fn doubt_about(&self, beat: &Heartbeat, arrived_at: u64) -> Option<(usize, Doubt)> {
+    fn doubt_about(
+        &self,
+        beat: &Heartbeat,
+        arrived_at: u64,
+        heard_at: u64,
+    ) -> Option<(usize, Doubt)> {
         self.replica.charter()?;
         self.replica.credentials().admit(&beat.credentials).ok()?;
         let (sender, progress) = beat.sender()?;
@@ -101,14 +111,14 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let addresses = known.as_ref().zip(progress.location.as_ref());
         let has_known_address = addresses.is_none_or(|(known, own)| known.clients == own.clients);
 
-        let caller = Caller { presence: beat.presence(), has_known_address, arrived_at };
+        let caller = Caller { presence: beat.presence(), has_known_address, arrived_at, heard_at };
         Some((member, self.table.judge(member, &caller, self.now)?))
     }
 
     /// The member has answered, or its link has ended. Its callers learn at once what follows.
     pub(in crate::server) fn review_rivals(&mut self, member: usize) {
-        for (from, beat) in self.rivals.unverified(member) {
-            self.hear_call(from, &beat);
+        for (from, beat, heard_at) in self.rivals.unverified(member) {
+            self.judge_call(from, &beat, heard_at);
 
             if self.rivals.0.get(&from).is_none_or(|rival| rival.doubt != Doubt::Unverified) {
                 self.connections.send(from, &Message::Heartbeat(self.heartbeat(None).into()));
