@@ -63,6 +63,7 @@ fn a_request_that_multiplies_data_is_refused() {
 fn the_client_with_the_most_unfinished_input_is_disconnected() {
     let cluster = Cluster::start(1);
     let address = cluster.client_addresses[0];
+    assert!(takes_part(address));
     let clients = [60, 60, 60, 50, 29].map(|megabytes| {
         let mut stream = TcpStream::connect(address).expect("it listens");
         stream.write_all(b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$64000000\r\n").expect("it reads");
