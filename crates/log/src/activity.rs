@@ -19,7 +19,7 @@ pub(crate) use watchdog::Watchdog;
 
 use std::fmt;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64};
 use std::sync::{OnceLock, Weak};
 
 /// The call of its state from which a replica has not returned for two seconds, and for four
@@ -79,6 +79,8 @@ pub struct Activity {
     /// Tells one read from the next.
     reads: AtomicU64,
     turns: AtomicU64,
+    /// How many samples of the watchdog have met a command.
+    command_samples: AtomicU32,
     /// The replica is to close, and a read has kept it from that.
     has_blocking_read: AtomicBool,
     /// Another thread than the replica's has the state.
@@ -123,6 +125,12 @@ impl Activity {
     /// Whether the replica votes, but has waited so long for its state that it is not ready.
     pub(crate) fn is_overdue(&self) -> bool {
         self.is_lent.load(Relaxed) && self.is_stalled.load(Relaxed)
+    }
+
+    /// How many ticks of the watchdog all commands have taken so far, by its samples.
+    #[inline]
+    pub(crate) fn command_ticks(&self) -> u32 {
+        self.command_samples.load(Relaxed)
     }
 
     #[inline]

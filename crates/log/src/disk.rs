@@ -2,9 +2,9 @@
 //! a data directory contains.
 //!
 //! The next journal is prepared while the current one is in use, with a size that follows the use
-//! (`sizes`). When the journals have grown long, a snapshot for the start of the next journal is
-//! written in the background; it makes the older files obsolete. Replicas that started together
-//! stagger their snapshots.
+//! (`sizes`). When the journals have grown long, or slow to replay (`replay_time`), a snapshot for
+//! the start of the next journal is written in the background; it makes the older files obsolete.
+//! Replicas that started together stagger their snapshots.
 //!
 //! Once the disk has filled up, the log saves space: it prepares and reuses no files, and writes
 //! snapshots often enough that journals take a quarter of the space that the log had. If the
@@ -17,6 +17,7 @@ mod journal_file;
 mod load;
 mod loss;
 mod offline;
+mod replay_time;
 mod sizes;
 mod snapshots;
 mod start;
@@ -400,6 +401,8 @@ impl Disk {
         let would_fail = self.snapshots.is_missing
             && replica.deployment().is_some_and(|deployment| deployment.may_have_wrong_state());
         self.snapshots.is_barred = is_doubtful || would_fail;
+
+        self.snapshots.review_replay(replica);
 
         // The journal that ends for a snapshot first gets all decisions: the snapshot may fail.
         let may_end = self.needs_snapshot();

@@ -179,6 +179,10 @@ impl Periodic for Watchdog {
     fn tick(&self) {
         let mut seen = lock(&self.seen);
         let hang = self.find_hang(&mut seen);
+        if let Some(Call::Apply(_)) = seen.call {
+            self.activity.command_samples.fetch_add(1, Relaxed);
+        }
+
         self.watch_turns(&mut seen, hang);
         if hang.is_none() && seen.hang.is_none() {
             return;

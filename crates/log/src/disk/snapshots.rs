@@ -2,6 +2,7 @@
 
 use super::Disk;
 use super::files::is_full;
+use super::replay_time::ReplayTime;
 use super::sizes::{JOURNAL_BYTES, SWITCH_BYTES};
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
@@ -34,8 +35,9 @@ pub(super) struct Snapshots {
     pub(super) lacks_space: bool,
     /// The length of the last one.
     pub(super) bytes: u64,
-    /// The journals of earlier incarnations are still to be replaced.
+    /// The journals are to be replaced whatever their length, as those of earlier incarnations are.
     pub(super) is_due: bool,
+    pub(super) replay_time: ReplayTime,
     pub(super) replacement: Replacement,
     /// None is to be started now, if it can wait.
     pub(super) is_postponed: bool,
@@ -68,6 +70,15 @@ pub(super) enum Replacement {
 impl Snapshots {
     pub(super) fn may_start(&self) -> bool {
         self.job.is_none() && !self.is_barred
+    }
+
+    /// A state on disk bounds its replay by its own commits.
+    #[inline]
+    pub(super) fn review_replay<S: InnerMachine>(&mut self, replica: &Replica<S>) {
+        let is_long = self.replay_time.is_long(replica.activity().command_ticks(), self.bytes);
+        if is_long && !replica.has_own_storage() {
+            self.is_due = true;
+        }
     }
 
     /// Whether only a further snapshot lets a restart reach the slots of the current journal.
@@ -149,6 +160,7 @@ impl Disk {
         if self.awaits_replacement() {
             self.snapshots.replacement = Replacement::Writing;
         }
+        self.snapshots.replay_time.reset(replica.activity().command_ticks());
         let fault = self.snapshots.fault.clone();
         let state = replica.checkpoint_writer(&fault);
         let owner = self.owner;
