@@ -456,10 +456,14 @@ impl<S: InnerMachine> Replica<S> {
             self.pass_time(slot, before, batch.time());
             self.machine.time(batch.time());
         }
-        let is_replaced = self
-            .proposals
-            .close(slot)
-            .is_some_and(|number| (batch.origin(), batch.number()) != (self.incarnation, number));
+        let decided = (batch.origin(), batch.number());
+        let lost =
+            self.proposals.close(slot).filter(|own| decided != (self.incarnation, own.number));
+        let is_replaced = lost.is_some();
+        if lost.is_some_and(|lost| lost.has_forwarded) && self.proposer() == self.me {
+            // Without a new leader or a later command, nothing shows their senders the loss.
+            self.forwarded.has_lost = true;
+        }
         self.machine.enter_slot(slot);
         self.activity.unless_lent().inspect(|activity| activity.enter_slot(slot));
         let Executed { own, foreign, has_gap } = self.execute(batch);

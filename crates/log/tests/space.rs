@@ -2,8 +2,11 @@
 
 use crate::cluster::{Command, Counters, add, consenting, open};
 use crate::members::{folder, with_disks};
-use heardof_test_support::wait_until;
+use heardof_log::{Answers, Entry, State};
+use heardof_test_support::{deliberate_delay, wait_until};
+use serde::{Deserialize, Serialize};
 use std::path::Path;
+use std::time::Duration;
 
 const MB: u64 = 1 << 20;
 
@@ -44,6 +47,36 @@ fn a_busy_log_soon_has_large_journals() {
         lengths(&folder.join("0"), "journal.").any(|length| length >= 32 * MB)
     });
     assert!(lengths(&folder.join("0"), "journal.").count() <= 3);
+    log.close().wait().expect("it ends");
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Sluggish(u64);
+
+impl State for Sluggish {
+    type Command = ();
+    type Answer = ();
+    const ANSWERS: Answers<()> = Answers::KEPT;
+
+    fn apply(&mut self, (): (), _: &Entry) {
+        deliberate_delay(Duration::from_millis(100));
+        self.0 += 1;
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn slow_commands_make_a_snapshot_due_although_the_journal_is_short() {
+    let folder = folder("space-slow");
+    let builder = consenting(with_disks(1, &folder).remove(0));
+    let log = builder.open(Sluggish::default()).wait().expect("it takes part");
+    let write = || log.propose(()).wait().expect("it is executed");
+
+    // The first journal has the number 0, and each snapshot begins another.
+    wait_until("three journals are replaced", || {
+        write();
+        (3..9).any(|number| folder.join(format!("0/snapshot.{number}")).exists())
+    });
     log.close().wait().expect("it ends");
 }
 

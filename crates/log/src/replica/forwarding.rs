@@ -47,6 +47,8 @@ pub(super) struct Forwarded {
     pub(super) is_urgent: bool,
     /// See [`Replica::take_hurry`].
     pub(super) has_hurried: bool,
+    /// A proposal with such commands has lost its slot.
+    pub(super) has_lost: bool,
     /// Reads of other replicas wait for the slots before this one.
     pub(super) awaited: u64,
 }
@@ -206,6 +208,11 @@ impl<S: InnerMachine> Replica<S> {
         to_propose.clear();
         to_pass_on.clear();
         has_any
+    }
+
+    /// Whether commands of other replicas were lost with a proposal since the last call.
+    pub(crate) fn take_loss(&mut self) -> bool {
+        std::mem::take(&mut self.forwarded.has_lost)
     }
 
     /// How many bytes of own commands wait for another replica.

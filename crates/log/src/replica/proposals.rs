@@ -32,10 +32,12 @@ pub(super) struct Proposals {
 }
 
 /// A proposal with commands.
-struct Proposal {
+pub(super) struct Proposal {
     slot: u64,
-    number: u64,
+    pub(super) number: u64,
     bytes: usize,
+    /// Commands of other replicas have waited when it was made.
+    pub(super) has_forwarded: bool,
 }
 
 impl Proposals {
@@ -44,13 +46,13 @@ impl Proposals {
         !self.open.is_empty()
     }
 
-    /// This slot is applied: the number of the batch that this replica had proposed there.
+    /// This slot is applied: what this replica had proposed there.
     #[inline]
-    pub(super) fn close(&mut self, slot: u64) -> Option<u64> {
+    pub(super) fn close(&mut self, slot: u64) -> Option<Proposal> {
         let proposal = self.open.pop_front_if(|proposal| proposal.slot == slot)?;
         self.bytes -= proposal.bytes;
         assert!(!self.open.is_empty() || self.bytes == 0, "only open proposals count as bytes");
-        Some(proposal.number)
+        Some(proposal)
     }
 
     /// A seal has voided the open slots.
@@ -137,7 +139,8 @@ impl<S: InnerMachine> Replica<S> {
         if !self.may_set_time() {
             // Its decision leaves a gap, for which the slots of the earlier leader are opened.
             self.proposals.empty_slots = self.proposals.empty_slots.saturating_sub(1);
-            self.proposals.open.push_back(Proposal { slot, number, bytes: 0 });
+            let proposal = Proposal { slot, number, bytes: 0, has_forwarded: false };
+            self.proposals.open.push_back(proposal);
             return Batch::new(incarnation, number, None, 0, &[]);
         }
 
@@ -160,10 +163,11 @@ impl<S: InnerMachine> Replica<S> {
             return Batch::new(incarnation, number, Some(successor), time, &[]);
         }
         self.proposals.empty_slots = self.proposals.empty_slots.saturating_sub(1);
+        let has_forwarded = !self.forwarded.to_propose.is_empty();
         let batch = self.next_commands(slot, time);
         let bytes = batch.bytes().len();
         self.proposals.bytes += bytes;
-        self.proposals.open.push_back(Proposal { slot, number, bytes });
+        self.proposals.open.push_back(Proposal { slot, number, bytes, has_forwarded });
         batch
     }
 

@@ -5,6 +5,7 @@
 //! what follows from the members that are lost.
 
 mod hiccups;
+mod lag;
 mod laggard;
 mod peers;
 mod upload;
@@ -24,6 +25,7 @@ use heardof_node::detector::{Detector, MAX_TRANSFER_SILENCE, TURNS_PER_ROUND};
 use heardof_node::lineage::{SILENT, is_majority};
 use heardof_node::meter::{Meter, Reading};
 use heardof_node::turn::{LONGEST_SLEEP, TurnTimes};
+use lag::Lag;
 use laggard::{Laggard, Pace};
 use peers::{Delays, PeerDelays};
 use std::time::Duration;
@@ -41,6 +43,8 @@ const MAX_EXCUSED_TURN: u64 = 750_000_000;
 /// A read waits for a poll so much longer than a majority would need, in nanoseconds, unless the
 /// configured time-out is shorter.
 const MAX_POLL_DELAY: u64 = 50_000_000;
+/// A replica that has applied nothing for so many nanoseconds while it is behind asks for the log.
+const MIN_STANDSTILL: u64 = 1_000_000_000;
 /// A busy replica has many turns in this time.
 const UPDATE_PERIOD: u64 = 1_000_000;
 
@@ -66,6 +70,7 @@ pub(super) struct Timing {
     sync: u64,
     upload: Upload,
     wait: Wait,
+    lag: Lag,
     /// A heartbeat has said that its sender waits.
     is_awaited: bool,
     awaited_until: u64,
@@ -118,6 +123,7 @@ impl Timing {
             sync: 0,
             upload: Upload::default(),
             wait: Wait::default(),
+            lag: Lag::default(),
             is_awaited: false,
             awaited_until: 0,
             laggard: Laggard::default(),
@@ -264,7 +270,7 @@ impl Timing {
         self.topology.hear(who, beat, epoch)
     }
 
-    /// This replica has dropped forwarded commands as stale.
+    /// This replica has dropped forwarded commands as stale, or has lost them.
     pub(super) fn note_drop(&mut self) {
         self.topology.note_drop();
         self.has_news = true;
@@ -404,19 +410,28 @@ impl Timing {
         })
     }
 
+    fn timeout_for(&self, round_trip: u64) -> u64 {
+        self.configured.max(ROUND_TRIPS_PER_TIMEOUT * round_trip + TURNS_PER_TIMEOUT * self.turn())
+    }
+
     fn set_timeouts(&mut self, node: &mut Node<SlotVoting<Batch>>) {
         let round_trip = self.delays.majority_round_trip.max(self.delays.leader_round_trip);
-        let needed = ROUND_TRIPS_PER_TIMEOUT * round_trip + TURNS_PER_TIMEOUT * self.turn();
-        let wanted = self.configured.max(needed);
+        let wanted = self.timeout_for(round_trip);
         // A change makes the node forget what its rounds have learned, so jitter causes none.
         if wanted == self.configured || wanted.abs_diff(self.timeout) > self.timeout / 8 {
             self.timeout = wanted;
         }
 
-        // No round ends while a majority is silent. Each phase that this replica ran ahead would
-        // cost it a sync, and the others too.
-        let factor = self.delays.majority_time.div_ceil(self.timeout).next_power_of_two();
-        let round_timeout = self.timeout.saturating_mul(factor);
+        // A round waits for one round trip to a distant leader. If that leader loses a slot, a near
+        // majority should soon decide it alone.
+        let half = self.timeout / 2;
+        let is_near = half >= self.timeout_for(self.delays.majority_round_trip);
+        let usual = if is_near { half } else { self.timeout };
+
+        // No round ends while a majority is silent, or has left this replica behind. Each phase that
+        // it ran ahead would cost it a sync of its votes, and the others too.
+        let futile = self.delays.majority_time.max(self.lag.duration());
+        let round_timeout = usual.saturating_mul(futile.div_ceil(usual).next_power_of_two());
         let has_changed =
             std::mem::replace(&mut self.round_timeout, round_timeout) != round_timeout;
 
@@ -441,6 +456,11 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         // A shutdown is no wait for a slot. The others would take it for a stall, and fill a window
         // that a slow member then misses.
         let waits = self.replica.waits() || node.live() > 0;
+        self.timing.lag.update(now, self.replica.applied(), self.table.furthest(now));
+        if self.replica.take_loss() {
+            self.timing.note_drop();
+        }
+
         let at =
             Position { applied: self.replica.applied(), waits, leader: self.replica.elected() };
         if let Some(news) = self.timing.update(node, now, at) {
@@ -464,8 +484,11 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         // Without a majority, elections and copies of commands would only fill the journal.
         let for_majority = self.timing.delays.majority_time.saturating_sub(self.timing.timeout);
         self.replica.set_allowance(self.timing.allowance().max(for_majority));
-        if for_majority > SILENT {
-            // The others may go on, and their client addresses may still be open.
+        // The others may go on, and their client addresses may still be open. Or they have gone on,
+        // and no transfer brings the next slot.
+        let standstill = self.timing.lag.duration().min(self.timing.wait.duration());
+        let expected = self.timing.timeout().saturating_add(self.timing.own.allowance);
+        if for_majority > SILENT || standstill > expected.max(MIN_STANDSTILL) {
             self.replica.note_behind();
         }
     }

@@ -4,13 +4,14 @@
 use super::TIMEOUT;
 use super::application::poll;
 use super::ledger::{Answer, Command};
-use super::oracle::Coverage;
+use super::oracle::{Coverage, View};
 use super::world::{Crash, Shape, World};
 use crate::ordering::Orderings;
+use crate::replica::WINDOW;
 use crate::{Ordering, Pending};
 use heardof_sim::platform::availability::{self, Cluster, Death, Outcome, Routing};
 use heardof_sim::platform::{Delays, Limits, Network, Random};
-use std::cell::RefCell;
+use std::cell::{Ref, RefCell};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -47,7 +48,7 @@ pub(super) fn run_episodes(seed: u64, orderings: Vec<Ordering>, is_traced: bool)
     world.await_handles();
 
     let run = if is_odd { availability::run_beside_odd_member } else { availability::run };
-    run(&mut Replicas { world: &mut world, open: BTreeMap::new() }, random);
+    run(&mut Replicas { world: &mut world, open: BTreeMap::new(), election_end: 0 }, random);
     world.check();
     world.oracle.borrow().coverage.clone()
 }
@@ -56,6 +57,15 @@ struct Replicas<'a> {
     world: &'a mut World,
     /// The oracle's operation and the answer of each write, by the id of its command.
     open: BTreeMap<u64, (usize, Pending<Answer>)>,
+    /// Terms that begin before this slot were decided before the last counted one has begun.
+    election_end: u64,
+}
+
+impl Replicas<'_> {
+    fn furthest_voter(&self) -> Option<Ref<'_, View>> {
+        let views = self.world.hosts.iter().map(|host| host.machine.view.borrow());
+        views.filter(|view| view.votes).max_by_key(|view| view.applied)
+    }
 }
 
 impl Cluster for Replicas<'_> {
@@ -132,9 +142,17 @@ impl Cluster for Replicas<'_> {
     }
 
     fn leader(&self) -> Option<usize> {
-        let views = self.world.hosts.iter().map(|host| host.machine.view.borrow());
-        let furthest = views.filter(|view| view.votes).max_by_key(|view| view.applied)?;
+        let furthest = self.furthest_voter()?;
         (!furthest.segment.ordering.is_algorithm()).then_some(furthest.leader)
+    }
+
+    fn is_same_election(&mut self) -> bool {
+        let term_start = self.furthest_voter().map_or(0, |view| view.term_start);
+        let is_same = term_start < self.election_end;
+        if !is_same {
+            self.election_end = term_start + WINDOW;
+        }
+        is_same
     }
 
     fn written_bytes(&self) -> u64 {

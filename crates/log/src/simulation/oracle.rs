@@ -35,6 +35,8 @@ pub(super) struct View {
     pub(super) is_ready: bool,
     pub(super) is_disputed: bool,
     pub(super) leader: usize,
+    #[cfg(any(test, feature = "canaries"))]
+    pub(super) term_start: u64,
     #[cfg(test)]
     pub(super) log_time: Option<u64>,
     /// The time and the offset in its applied slots.
@@ -69,6 +71,8 @@ impl View {
                 .list
                 .get(replica.leader().index())
                 .map_or(usize::MAX, host_of),
+            #[cfg(any(test, feature = "canaries"))]
+            term_start: replica.term_start(),
             #[cfg(test)]
             log_time: replica.log_time(),
             applied_clock: replica.applied_clock(),

@@ -68,6 +68,11 @@ pub trait Cluster {
     fn is_ready(&self, member: usize) -> bool;
     /// `None` if the lead follows the clients.
     fn leader(&self) -> Option<usize>;
+    /// Whether a new leader comes from the same election as the one before, which has thus never
+    /// served a client.
+    fn is_same_election(&mut self) -> bool {
+        false
+    }
     /// The sum over all members.
     fn written_bytes(&self) -> u64;
 

@@ -186,7 +186,7 @@ impl<'a> Judge<'a> {
             Some(leader) if leader != self.leader => {
                 self.cluster.trace(format_args!("client: p{leader} leads"));
                 self.leader = leader;
-                self.leader_changes += 1;
+                self.leader_changes += u64::from(!self.cluster.is_same_election());
             }
             Some(_) => {}
             None => self.leader = answerers.pop().unwrap_or(self.leader),
