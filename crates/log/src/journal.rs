@@ -217,7 +217,10 @@ impl Journal {
             self.waits.push((slot, kept.round));
             // What a slot has decided may have been learned while its instance went on here. Its
             // votes must not be taken for that.
-            if slot >= self.noted && !injected(Bug::VoteUnkept) {
+            if slot >= self.noted
+                && !injected(Bug::VoteUnkept)
+                && let Some(kept) = kept.stored_after(self.votes.get(&slot))
+            {
                 self.votes.insert(slot, kept);
                 if !self.unwritten.contains(&slot) {
                     self.unwritten.push(slot);
@@ -390,6 +393,33 @@ mod tests {
         let past = Past::read(&owner, None, [&file[..]]).unwrap();
         assert_eq!(past.decided, BTreeMap::from([(0, batch(0))]));
         assert_eq!(past.votes[&1].round, 100);
+    }
+
+    #[test]
+    fn an_unchanged_vote_is_seldom_written_again_and_its_round_is_always_covered() {
+        let owner = Owner { cluster: 1, fingerprint: 2, process: Pid::new(0) };
+        let mut replica = Replica::new(Pid::new(0), 3, 7, Plain::default());
+        let (mut journal, first) =
+            Journal::new(&owner, &replica, BTreeMap::new(), &StoredRounds::default());
+        let mut file = first.bytes;
+
+        for round in (2..200).step_by(2) {
+            let (x, phase) = if round < 150 { (batch(0), 0) } else { (batch(1), 37) };
+            let ts = Some(Phase::new(phase));
+            let state = SlotVoting { x, ts, vote: None, ready: false, decision: None };
+            replica.keep(0, round, &state);
+            assert!(journal.note(&mut replica, &mut StoredRounds::default()));
+            let write = journal.write(&replica).expect("the instance waits");
+            file.extend(&write.bytes);
+            assert_eq!(write.done(&mut replica), [(0, round)]);
+
+            let stored = &Past::read(&owner, None, [&file[..]]).unwrap().votes[&0];
+            assert!(stored.round >= round && (stored.ts, &stored.x) == (ts, &state.x), "{round}");
+        }
+
+        let value = batch(0);
+        let copies = file.windows(value.bytes().len()).filter(|it| *it == value.bytes()).count();
+        assert_eq!(copies, 6);
     }
 
     /// What slot `slot` decides.

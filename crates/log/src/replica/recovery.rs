@@ -34,17 +34,34 @@ pub(super) const PHASE: u64 =
 /// a decision (`tests/volatile.rs`).
 pub(crate) const VOTES: u8 = 0b0010;
 
+/// Without this limit, each restart could double the round of a slot.
+const MAX_ROUNDS_AHEAD: u64 = 64 * PHASE;
+
 /// The durable state of a process in one slot.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Vote {
     /// The epoch of the vote. It is void in later epochs.
     pub epoch: u64,
-    /// The round that it has entered with it.
+    /// It has entered no later round with it.
     pub round: u64,
     /// The phase in which it has adopted its estimate.
     pub ts: Option<Phase>,
     /// The estimate.
     pub x: Batch,
+}
+
+impl Vote {
+    /// What the disk needs after the `stored` vote of the same slot. An unchanged one is stored for
+    /// twice its round, so that phases without a decision do not write its value again and again.
+    #[inline]
+    pub(crate) fn stored_after(self, stored: Option<&Vote>) -> Option<Vote> {
+        let is_unchanged = |it: &&Vote| (it.epoch, it.ts, &it.x) == (self.epoch, self.ts, &self.x);
+        let Some(stored) = stored.filter(is_unchanged) else { return Some(self) };
+
+        // A restart begins after the stored round, as if it had heard nobody until then.
+        let round = self.round + self.round.min(MAX_ROUNDS_AHEAD);
+        (stored.round < self.round).then_some(Vote { round, ..self })
+    }
 }
 
 /// The incarnations of the replicas with which the log began, by process: such an incarnation has

@@ -318,7 +318,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             self.replica.demand_progress();
         }
 
-        if self.timing.take_drop(who) && self.replica.forwards_to() != self.me {
+        if self.timing.topology.take_drop(who) && self.replica.forwards_to() != self.me {
             self.replica.note_lost_route();
         }
     }

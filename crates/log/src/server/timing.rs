@@ -276,15 +276,6 @@ impl Timing {
         self.has_news = true;
     }
 
-    /// Whether a member has newly dropped commands. No transfer then explains the wait for them.
-    pub(super) fn take_drop(&mut self, who: usize) -> bool {
-        let has_dropped = self.topology.take_drop(who);
-        if has_dropped {
-            self.upload.lose();
-        }
-        has_dropped
-    }
-
     /// Another replica waits, perhaps because this one has reported slow turns.
     pub(super) fn note_wait(&mut self, now: u64) {
         self.is_awaited = true;
