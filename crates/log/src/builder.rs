@@ -141,16 +141,16 @@ impl Builder {
     /// execute all commands alike.** By default a hash of the executable identifies it.
     ///
     /// Name it if `apply` depends on a setting or a shared library, or if the members run executables
-    /// for different platforms. A replica with another program than the cluster's answers only after a
-    /// further round trip.
+    /// for different platforms. A replica with another program than the cluster's passes its commands
+    /// on, which costs a round trip.
     pub fn program(mut self, name: impl AsRef<str>) -> Builder {
         self.settings.program = Some(ProgramId::named(name.as_ref()));
         self
     }
 
-    /// Lets this program give other results than the earlier one. Its answers are not compared, and a
-    /// replay with other results only warns with the event `results_changed`. **Acknowledged results
-    /// may change**, so set this only for the deployment that intends it.
+    /// Lets this program execute commands that the earlier one may have answered, if no member has
+    /// that program's state any more. It never discards a stored state. **Acknowledged results may
+    /// change**, so set this only for the deployment whose error asks for it.
     ///
     /// The environment variable `HEARDOF_ACCEPT_CHANGED_RESULTS` does the same for the program whose
     /// id it has.

@@ -1,5 +1,5 @@
 //! The rules that keep results stable while programs are replaced, and while commands panic. For
-//! example, the [`lineage`] says whether clients may see a state that a new program has replayed.
+//! example, the [`lineage`] says whether a state is that of the program whose results count.
 //!
 //! The [machine](crate::apply::machine) carries their decisions out. What replicas tell each other
 //! about them is in [`crate::machine`], because the server transports it.
@@ -10,4 +10,3 @@ pub(crate) mod lineage;
 pub(crate) mod panics;
 pub(crate) mod progress;
 pub(crate) mod stopped;
-pub(crate) mod vetting;

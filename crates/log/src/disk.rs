@@ -12,6 +12,7 @@
 //! replaces them.
 
 mod contents;
+mod copies;
 mod files;
 mod journal_file;
 mod load;
@@ -23,6 +24,7 @@ mod snapshots;
 mod start;
 
 pub(crate) use contents::{Contents, ReadLock, StoredSnapshot, has_unfinalized_log};
+pub(crate) use copies::StateCopy;
 pub(crate) use offline::{NewDirectory, Purpose};
 
 use crate::cluster::directory::Location;
@@ -400,7 +402,9 @@ impl Disk {
         // A wrong state is not written, and the failure of this snapshot would stop the replica.
         let would_fail = self.snapshots.is_missing
             && replica.deployment().is_some_and(|deployment| deployment.may_have_wrong_state());
-        self.snapshots.is_barred = is_doubtful || would_fail;
+        self.snapshots.copy.take_if(|copy| replica.log_from(copy.slot).is_none());
+        self.snapshots.is_barred = (is_doubtful || would_fail || self.snapshots.takes_only_copies)
+            && self.snapshots.copy.is_none();
 
         self.snapshots.review_replay(replica);
 
@@ -545,8 +549,9 @@ impl Disk {
         mut file: JournalFile,
     ) -> io::Result<Resumed> {
         let Some((old, _)) = &self.current else { return Ok(vec![]) };
+        let first_slot = self.snapshots.copy.as_ref().map_or(replica.applied(), |copy| copy.slot);
         let (journal, first) =
-            Journal::new(&self.owner, replica, old.votes().clone(), &self.rounds);
+            Journal::since(first_slot, &self.owner, replica, old.votes().clone(), &self.rounds);
         if let Err(error) = file.append(&self.files, self.filled.end, &first.bytes) {
             file.discard(&self.files);
             return Err(error);
@@ -666,6 +671,7 @@ impl Disk {
 /// replica in this directory.
 impl Drop for Disk {
     fn drop(&mut self) {
+        self.snapshots.copy = None;
         self.files.close();
         self.withdraw_journal();
         if let Some(Ok(unused)) = self.next.take().map(NextJournal::finish) {

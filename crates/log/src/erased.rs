@@ -90,7 +90,7 @@ impl InnerMachine for BoxedMachine<'_> {
         fn adopt(reader: Box<dyn SnapshotReader>) -> bool;
         fn begin_history(now: u64);
         fn enter_slot(slot: u64);
-        fn leave_slot();
+        fn leave_slot() -> bool;
         fn run_deferred(step: TurnStep) -> Option<u64>;
         fn commit_own_storage(committed: Committed);
         fn sync_own_storage();

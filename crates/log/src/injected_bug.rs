@@ -82,14 +82,14 @@ heardof_core::bugs! {
     FoundingUnstored "founding-unstored",
     /// A replica without data replays the log from its own initial state.
     FoundingUnshared "founding-unshared",
-    /// A replay with other answers goes unnoticed.
+    /// A program replays the commands of another one without consent.
     ReplayUnchecked "replay-unchecked",
-    /// A new program keeps the state that it has replayed.
-    ReplayTrusted "replay-trusted",
-    /// A replica answers before an authority has confirmed its state.
+    /// A cache becomes the reference with its program.
+    CachePromoted "cache-promoted",
+    /// A read sees a cache before an authority has confirmed its answers.
     AnswersUnconfirmed "answers-unconfirmed",
-    /// After a takeover, all replicas with that program count as authorities, whatever their states.
-    OriginUnchecked "origin-unchecked",
+    /// A replica with another program proposes its commands itself.
+    CommandsUnpassed "commands-unpassed",
     /// Replicas of different clusters work together.
     IdentityUnchecked "identity-unchecked",
     /// A replica with an empty data directory creates a cluster without waiting for calls of an

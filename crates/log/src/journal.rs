@@ -24,7 +24,7 @@ pub(crate) use rounds::{RoundEntry, Seat, StoredRounds};
 pub(crate) use sectors::{Generation, Stamper};
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use sectors::{stamped_offset, unstamp};
-pub(crate) use snapshot::{visit_snapshot, write_snapshot_file};
+pub(crate) use snapshot::{SnapshotFile, visit_snapshot, write_snapshot_file};
 
 use crate::batch::Batch;
 use crate::cluster::standing::Standing;
@@ -129,6 +129,17 @@ impl Journal {
         votes: BTreeMap<u64, Vote>,
         rounds: &StoredRounds,
     ) -> (Journal, Write) {
+        Journal::since(replica.applied(), owner, replica, votes, rounds)
+    }
+
+    /// The same for a snapshot from before this slot. The first write has the slots since.
+    pub(crate) fn since<S: InnerMachine>(
+        first_slot: u64,
+        owner: &Owner,
+        replica: &Replica<S>,
+        votes: BTreeMap<u64, Vote>,
+        rounds: &StoredRounds,
+    ) -> (Journal, Write) {
         let (mut bytes, log) = storage::create(owner);
         let noted = replica.applied();
         let mut journal = Journal {
@@ -151,6 +162,10 @@ impl Journal {
         let Journal { log, votes, .. } = &mut journal;
         votes.retain(|slot, _| *slot >= noted);
         votes.iter().for_each(|(slot, kept)| put_vote(log, *slot, kept));
+        let applied = replica.log_from(first_slot).filter(|_| first_slot < noted);
+        for (slot, batch) in (first_slot..).zip(applied.into_iter().flatten()) {
+            log.put_parts(slot, None, &[batch]);
+        }
         replica
             .remembered()
             .iter()

@@ -146,6 +146,7 @@ pub use meters::Histogram;
 pub use metrics::{Metrics, Sample};
 pub use operation::OperationError;
 pub use ordering::{Batches, Ordering};
+pub use program_id::{ProgramId, ProgramStatus};
 pub use progress::{Health, Progress, Role};
 pub use request::Request;
 pub use request::error::{Error, Refusal, RequestError, SubscriptionError};

@@ -24,6 +24,8 @@ pub(crate) const HELLO: u8 = 0;
 /// The lengths that a message may announce.
 pub(crate) const MIN_MESSAGE_BYTES: usize = 1 + 8;
 pub(crate) const MAX_MESSAGE_BYTES: usize = 512 * 1024;
+/// A longer command or answer begins with [pieces](Message::Piece).
+pub(crate) const MAX_BODY_BYTES: usize = MAX_MESSAGE_BYTES - 64;
 
 /// A request, or the answer to one.
 #[derive(PartialEq, Eq, Debug)]
@@ -127,8 +129,10 @@ pub(crate) enum Message<'a> {
     },
 
     /// Only between replicas that report their programs.
-    Query(Query<'a>),
-    Reply(Reply<'a>),
+    Query(Query),
+    Reply(Reply),
+    /// The first bytes of the body of the next one.
+    Piece(&'a [u8]),
 
     /// Which replicas are there? Any unknown word asks that, too.
     AskMembers,
@@ -212,6 +216,11 @@ mod kind {
     pub(super) const ANSWERS: u8 = 23;
     pub(super) const ASK_TRIAL: u8 = 24;
     pub(super) const TRIAL: u8 = 25;
+    pub(super) const PASS: u8 = 40;
+    pub(super) const OUTCOME: u8 = 41;
+    pub(super) const DECLINED: u8 = 42;
+    pub(super) const GROWTH: u8 = 43;
+    pub(super) const PIECE: u8 = 44;
     pub(super) const CHALLENGE: u8 = 30;
     pub(super) const PROOF: u8 = 31;
 }
@@ -312,18 +321,9 @@ impl Message<'_> {
                 put(out, kind::STREAM_END, &[id, length, digest], &[])
             }
 
-            Message::Query(Query::Answers { position }) => {
-                put(out, kind::ASK_ANSWERS, &[position], &[])
-            }
-            Message::Query(Query::Trial { number, command }) => {
-                put(out, kind::ASK_TRIAL, &[number], command)
-            }
-            Message::Reply(Reply::Answers(Attestation { term, position, answers })) => {
-                put(out, kind::ANSWERS, &[position, term, answers], &[])
-            }
-            Message::Reply(Reply::Trial { number, refusal }) => {
-                put(out, kind::TRIAL, &[number], refusal)
-            }
+            Message::Query(ref query) => put_query(out, query),
+            Message::Reply(ref reply) => put_reply(out, reply),
+            Message::Piece(bytes) => put(out, kind::PIECE, &[0], bytes),
 
             Message::AskMembers => put_text(out, ""),
             Message::Members(ref members) => put_text(out, &members.to_string()),
@@ -407,8 +407,21 @@ impl<'a> Envelope<'a> {
             kind::ASK_PARTS => {
                 Message::AskParts { id: word, range: take_word(&mut body)?..last_word(body)? }
             }
-            kind::ASK_ANSWERS => Message::Query(Query::Answers { position: word }),
-            kind::ASK_TRIAL => Message::Query(Query::Trial { number: word, command: body }),
+            kind::ASK_ANSWERS => {
+                Message::Query(Query::Answers { position: word, since: take_word(&mut body) })
+            }
+            kind::ASK_TRIAL => Message::Query(Query::Trial { ticket: word, command: body.into() }),
+            kind::PASS => {
+                let flags = take_word(&mut body)?;
+                let [is_first, is_tagged] = [1, 2].map(|flag| flags & flag != 0);
+                Message::Query(Query::Pass {
+                    ticket: word,
+                    is_first,
+                    is_tagged,
+                    command: body.into(),
+                })
+            }
+            kind::PIECE => Message::Piece(body),
 
             // The other kinds are answers.
             _ if sender == Side::Caller => return None,
@@ -441,7 +454,18 @@ impl<'a> Envelope<'a> {
                 let answers = last_word(body)?;
                 Message::Reply(Reply::Answers(Attestation { term, position: word, answers }))
             }
-            kind::TRIAL => Message::Reply(Reply::Trial { number: word, refusal: body }),
+            kind::TRIAL => Message::Reply(Reply::Trial { ticket: word, refusal: body.into() }),
+            kind::OUTCOME => {
+                let index = take_word(&mut body)?;
+                Message::Reply(Reply::Outcome { ticket: word, index, outcome: body.into() })
+            }
+            kind::DECLINED => {
+                Message::Reply(Reply::Declined { ticket: word, is_final: last_word(body)? != 0 })
+            }
+            kind::GROWTH => {
+                let since = take_word(&mut body)?;
+                Message::Reply(Reply::Growth { position: word, since, sum: last_word(body) })
+            }
             kind::NO_COPY => Message::NoCopy(body),
             kind::PART => Message::Part { id: word, place: take_word(&mut body)?, bytes: body },
             kind::STREAM_END => Message::StreamEnd {
@@ -476,6 +500,45 @@ fn put(out: &mut Vec<u8>, kind: u8, words: &[u64], rest: &[u8]) {
     out.push(kind);
     words.iter().for_each(|word| out.extend_from_slice(&word.to_le_bytes()));
     out.extend_from_slice(rest);
+}
+
+fn put_query(out: &mut Vec<u8>, query: &Query) {
+    match *query {
+        Query::Pass { ticket, is_first, is_tagged, ref command } => {
+            let flags = u64::from(is_first) + 2 * u64::from(is_tagged);
+            put_long(out, kind::PASS, &[ticket, flags], command);
+        }
+        Query::Trial { ticket, ref command } => put_long(out, kind::ASK_TRIAL, &[ticket], command),
+        Query::Answers { position, since } => {
+            put(out, kind::ASK_ANSWERS, &[&[position], since.as_slice()].concat(), &[])
+        }
+    }
+}
+
+fn put_reply(out: &mut Vec<u8>, reply: &Reply) {
+    match *reply {
+        Reply::Outcome { ticket, index, ref outcome } => {
+            put_long(out, kind::OUTCOME, &[ticket, index], outcome)
+        }
+        Reply::Declined { ticket, is_final } => {
+            put(out, kind::DECLINED, &[ticket, is_final.into()], &[])
+        }
+        Reply::Trial { ticket, ref refusal } => put(out, kind::TRIAL, &[ticket], refusal),
+        Reply::Growth { position, since, sum } => {
+            put(out, kind::GROWTH, &[&[position, since], sum.as_slice()].concat(), &[])
+        }
+        Reply::Answers(Attestation { term, position, answers }) => {
+            put(out, kind::ANSWERS, &[position, term, answers], &[])
+        }
+    }
+}
+
+fn put_long(out: &mut Vec<u8>, kind: u8, words: &[u64], mut body: &[u8]) {
+    while body.len() > MAX_BODY_BYTES {
+        Message::Piece(&body[..MAX_BODY_BYTES]).encode(out);
+        body = &body[MAX_BODY_BYTES..];
+    }
+    put(out, kind, words, body);
 }
 
 fn put_text(out: &mut Vec<u8>, text: &str) {

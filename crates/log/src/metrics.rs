@@ -263,6 +263,23 @@ impl fmt::Display for Metrics {
             "replica_slots_behind",
             "Slots by which that replica lags the furthest.",
             |of| of.behind,
+        )?;
+
+        if self.replicas.iter().all(|replica| replica.program.is_none()) {
+            return Ok(());
+        }
+        let help = "The program of that replica, and the one whose results count.";
+        writeln!(f, "# HELP heardof_replica_program {help}\n# TYPE heardof_replica_program gauge")?;
+        for replica in self.replicas.iter() {
+            let Some(it) = replica.program else { continue };
+            let programs = format!("program=\"{}\",reference=\"{}\"", it.id, it.reference_name());
+            writeln!(f, "heardof_replica_program{{replica=\"{}\",{programs}}} 1", replica.name())?;
+        }
+        self.by_replica(
+            f,
+            "replica_differences",
+            "How often that replica has had other results than the reference program.",
+            |of| Some(of.program?.differences),
         )
     }
 }

@@ -15,6 +15,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+#[derive(Clone)]
 pub(crate) struct Note {
     files: Arc<dyn FileSystem>,
     path: PathBuf,
@@ -33,6 +34,7 @@ pub(crate) struct Notes {
 }
 
 /// A note about the log in its directory. One without journals is left from another log.
+#[derive(Clone)]
 pub(crate) struct LogNote {
     note: Note,
     is_stale: bool,
@@ -115,6 +117,10 @@ impl LogNote {
     /// A replica goes on without the note, as it does on a full disk.
     pub(crate) fn write(&self, format: u8, body: &[u8]) {
         self.report(self.note.write(format, body));
+    }
+
+    pub(crate) fn try_write(&self, format: u8, body: &[u8]) -> io::Result<()> {
+        self.note.write(format, body)
     }
 
     /// A power failure may damage it, and the next read then fails.

@@ -2,8 +2,7 @@
 //! `waiting for=start`, with the name of the third.
 
 use crate::events::Event;
-use crate::program_id::ProgramId;
-use crate::remedies::ACCEPT_CHANGED_RESULTS;
+use crate::remedies::Gap;
 use heardof_net::consent::NEW_CLUSTER;
 use std::fmt;
 use std::path::Path;
@@ -56,13 +55,12 @@ pub(crate) enum Obstacle {
     Lag,
     /// A command has panicked.
     Verdict,
-    /// Another program has executed commands in its state, and no authority has confirmed that.
+    /// Its requests wait for an authority, or for the change of the program.
     Confirmation,
-    /// Some answer of this program, up to this index, was not that of the reference program.
-    OtherAnswers {
-        index: u64,
-        program: ProgramId,
-    },
+    /// No member that answers has the state of the reference program.
+    Unreplayable(Box<Gap>),
+    /// Why this program cannot read that state.
+    Unreadable(Box<str>),
     /// Its state has differed from another one at this slot, and no majority has shared it since.
     Dispute {
         slot: u64,
@@ -93,7 +91,7 @@ impl Obstacle {
             Obstacle::Lag => "catch_up",
             Obstacle::Verdict => "verdict",
             Obstacle::Confirmation => "confirmation",
-            Obstacle::OtherAnswers { .. } => "rollback",
+            Obstacle::Unreplayable(_) | Obstacle::Unreadable(_) => "rollback",
             Obstacle::Dispute { .. } => "agreement",
             Obstacle::Admission => "admission",
             Obstacle::Ordering => "ordering",
@@ -185,16 +183,13 @@ impl fmt::Display for Obstacle {
                  reported; start the members that are down",
             ),
             Obstacle::Confirmation => f.write_str(
-                "this replica has another program than the one that has answered the commands, and \
-                 waits until a member with that program confirms or sends the state; start one \
-                 with that program if there is none",
+                "the members run different programs, and this replica waits for the state or the \
+                 answers of the reference program; start the members that are down",
             ),
-            Obstacle::OtherAnswers { index, program } => write!(
-                f,
-                "this program gives other answers than that of the cluster, at index {index} or \
-                 shortly before, so it serves nothing; roll back to the earlier program. If the \
-                 change is intended, set {ACCEPT_CHANGED_RESULTS}={program}"
-            ),
+            Obstacle::Unreplayable(gap) => gap.fmt(f),
+            Obstacle::Unreadable(why) => {
+                write!(f, "{why}; this replica serves no reads until it has the reference program")
+            }
             Obstacle::Dispute { slot } => write!(
                 f,
                 "the state of this replica differed from another one's at slot {slot}, and no \

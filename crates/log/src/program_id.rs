@@ -7,7 +7,32 @@ use std::str::FromStr;
 
 /// Programs with the same id execute all commands alike.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub(crate) struct ProgramId(pub(crate) u64);
+pub struct ProgramId(pub(crate) u64);
+
+/// The program of a replica with a typed state.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct ProgramStatus {
+    /// What the replica runs.
+    pub id: ProgramId,
+    /// The program whose results count, as far as the replica knows. A state on disk has none.
+    pub reference: Option<ProgramId>,
+    /// How often its results have differed from those of that program, since its start.
+    pub differences: u64,
+}
+
+impl ProgramStatus {
+    pub(crate) fn reference_name(&self) -> String {
+        self.reference.map_or("-".into(), |id| id.to_string())
+    }
+}
+
+impl fmt::Display for ProgramStatus {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let ProgramStatus { id, differences, .. } = self;
+        write!(f, "program={id} reference={} differences={differences}", self.reference_name())
+    }
+}
 
 impl ProgramId {
     pub(crate) fn named(name: &str) -> ProgramId {

@@ -12,7 +12,8 @@
 //!   protocol 8 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
 //!   formats FINALIZED HOLD LEARNERS                 protocols: the final one, the held one, the least one of its learners
 //!   versions USED UNDERSTOOD                        of commands: the newest in its log, and the newest that it and its learners know
-//!   program ID TERM RANK ORIGIN                     of a typed state: its program, and what is known of its state
+//!   program ID TERM RANK ..                         of a typed state: its program, and what is known of its state
+//!   runs IDENTITY ID REFERENCE DIFFERENCES          the same for each replica, in the answer to an operator
 //!   founding confirmed|proposed LAYOUT:DIGEST       the initial state of a typed log; `-` if it has no digest
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
@@ -56,6 +57,7 @@ use crate::machine::waivers::WaiverReport;
 use crate::obstacle::Obstacle;
 use crate::ordering::ending::Report;
 use crate::ordering::segment::{Cause, OrderingId, OrderingReport, Segment, Support};
+use crate::program_id::ProgramStatus;
 use std::fmt;
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
@@ -111,6 +113,8 @@ pub struct Progress {
     /// How many slots the furthest replica has applied and it has not; `None`: it has never
     /// reported.
     pub behind: Option<u64>,
+    /// Its program, as it has last reported it; `None` for a bare state machine.
+    pub program: Option<ProgramStatus>,
 }
 
 impl Progress {
@@ -328,6 +332,8 @@ pub(crate) struct Heartbeat {
     pub(crate) claim: Option<Claim>,
     pub(crate) waivers: WaiverReport,
     pub(crate) time: Option<u64>,
+    /// It has the programs of all replicas.
+    pub(crate) is_for_operator: bool,
 }
 
 /// Whom a member reaches at present.
@@ -405,7 +411,15 @@ impl Heartbeat {
                             .find(|known| known.name() == role)
                             .unwrap_or(Role::Starting),
                         behind: behind.parse().ok(),
+                        program: None,
                     })
+                }
+                ["runs", identity, id, reference, differences, ..] => {
+                    let identity = identity.parse::<SocketAddr>().ok()?;
+                    let replica = beat.replicas.iter_mut().find(|it| it.identity == identity)?;
+                    let (id, differences) = (id.parse().ok()?, differences.parse().ok()?);
+                    let reference = reference.parse().ok();
+                    replica.program = Some(ProgramStatus { id, reference, differences });
                 }
                 ["digest", slot, digest, ..] => {
                     let digest = Digest::new(None, digest.parse().ok()?);
@@ -530,7 +544,7 @@ impl fmt::Display for Heartbeat {
         self.to
             .iter()
             .try_for_each(|to| writeln!(f, "to {} {} {}", to.epoch, to.process, to.identity))?;
-        for Progress { identity, location, role, behind } in &self.replicas {
+        for Progress { identity, location, role, behind, program } in &self.replicas {
             write!(
                 f,
                 "replica {identity} {} {}",
@@ -539,6 +553,15 @@ impl fmt::Display for Heartbeat {
             )?;
             location.iter().try_for_each(|location| write!(f, " {location}"))?;
             writeln!(f)?;
+            if let Some(it) = program.filter(|_| self.is_for_operator) {
+                writeln!(
+                    f,
+                    "runs {identity} {} {} {}",
+                    it.id,
+                    it.reference_name(),
+                    it.differences
+                )?;
+            }
         }
         for (slot, Digest { layout, fields, value }) in &self.digests.states {
             match layout {
@@ -620,7 +643,8 @@ mod tests {
         let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nrun 4\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
                     leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
                     state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nprotocol 8 3 2\nformats - 4 5\nversions 1 2\n\
-                    program 00000000000000ff 9 compared 8\nfounding confirmed 0:7\nfounders 4 6\n\
+                    program 00000000000000ff 9 compared - 00000000000000fe 8 2 j-c\n\
+                    founding confirmed 0:7\nfounders 4 6\n\
                     waiting\nunheard 0,2\noutlook 5 1,2 3 stalled\npace 9\nfollows\n\
                     voteless\nrival 5 copy\nsuspect 7 24\nwaiver 8 3 900\nclock 7 15 starting\n\
                     wall 17\n";

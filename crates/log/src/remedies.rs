@@ -12,6 +12,7 @@
 use crate::events::{Event, EventSink};
 use crate::program_id::ProgramId;
 use std::collections::BTreeSet;
+use std::fmt;
 use std::str::FromStr;
 
 pub(crate) const ASSUME_UNANSWERED: &str = "HEARDOF_ASSUME_UNANSWERED";
@@ -21,8 +22,31 @@ pub(crate) const ACCEPT_CHANGED_RESULTS: &str = "HEARDOF_ACCEPT_CHANGED_RESULTS"
 pub(crate) struct Remedies {
     /// The indices of commands that may be left out although a run may have answered them.
     pub(crate) unanswered: BTreeSet<u64>,
-    /// Other results than those of the earlier program are only a warning.
+    /// This program may replay commands of another one, if no member has that one's state.
     pub(crate) accepts_changed_results: bool,
+}
+
+/// The commands that follow the last state of the reference program that a replica has.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Gap {
+    /// It was the reference for the first of them.
+    pub(crate) program: ProgramId,
+    pub(crate) own: ProgramId,
+    pub(crate) commands: u64,
+}
+
+impl fmt::Display for Gap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Gap { program, own, commands } = self;
+        write!(
+            f,
+            "the program {program} may have answered {commands} commands after the last state \
+             that this replica has of it, and no member that answers has a later one. Start a \
+             member with that program once more; it stores its state when it is idle or closed. \
+             Or start all members with {ACCEPT_CHANGED_RESULTS}={own}: this program then \
+             executes those commands, and their results may change"
+        )
+    }
 }
 
 impl Remedies {

@@ -468,7 +468,7 @@ impl<S: InnerMachine> Replica<S> {
         self.activity.unless_lent().inspect(|activity| activity.enter_slot(slot));
         let Executed { own, foreign, has_gap } = self.execute(batch);
         self.activity.unless_lent().inspect(|activity| activity.leave_slot());
-        self.machine.leave_slot();
+        let has_takeover = self.machine.leave_slot();
         if own || foreign {
             self.leadership.count_own_slot(!foreign);
         }
@@ -504,6 +504,9 @@ impl<S: InnerMachine> Replica<S> {
             self.send_again();
         } else if self.commands.are_many() {
             self.remove_applied();
+        }
+        if has_takeover {
+            self.end_takeover();
         }
     }
 

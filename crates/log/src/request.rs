@@ -123,7 +123,7 @@ impl<T> Request<T> {
     /// [`Cancelled`](RequestError::Cancelled) if the log never got the command, and
     /// [`Unknown`](RequestError::Unknown) if it did.
     pub fn cancel(mut self) -> Result<T, RequestError> {
-        match self.poll_answer(&mut Context::from_waker(Waker::noop())) {
+        match self.peek() {
             Poll::Ready(outcome) => outcome,
             Poll::Pending => Err(self.withdraw()),
         }
@@ -138,6 +138,11 @@ impl<T> Request<T> {
     /// If it would block a thread that runs a [`LocalReplica`](crate::LocalReplica).
     pub fn wait(mut self) -> Result<T, RequestError> {
         block_on(|context| Pin::new(&mut self).poll(context))
+    }
+
+    /// The answer, if it has come. Nothing is woken when it does.
+    pub(crate) fn peek(&mut self) -> Poll<Result<T, RequestError>> {
+        self.poll_answer(&mut Context::from_waker(Waker::noop()))
     }
 
     fn poll_answer(&mut self, context: &mut Context<'_>) -> Poll<Result<T, RequestError>> {

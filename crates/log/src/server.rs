@@ -20,7 +20,7 @@
 //! | `scout` | asks at configured addresses that are not those of members |
 //! | `heartbeats`, `peer_table` | asks the others how far they are; keeps their reports |
 //! | `timing`, `topology`, `comparison` | how long they take; which of them reach each other; whether they have the same state |
-//! | `programs` | which program each has; whether their answers are the same |
+//! | `programs` | which program each has; the commands that one passes to another |
 //! | `clocks` | which time their wall clocks show |
 //! | `health`, `readiness`, `warm_up` | whether commands can reach a majority, and what is in their way; whether the next member may go |
 //! | `catch_up`, `fetching` | decides how to get the log or a state when this replica is behind; does so |
@@ -432,7 +432,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         }
         self.ask_for_reads(clients);
         if self.programs.is_busy() {
-            self.exchange_queries(clients);
+            self.exchange_letters(clients);
         }
         if self.now >= self.peers.ask_at
             && (self.replica.has_left_epoch() || !self.replica.is_member())

@@ -25,9 +25,9 @@ use std::time::Duration;
 pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
     /// What changes the state.
     type Command: Serialize + DeserializeOwned;
-    /// What [`Log::propose`](crate::Log::propose) returns; only the replica that has proposed the
-    /// command keeps it.
-    type Answer: Send + 'static;
+    /// What [`Log::propose`](crate::Log::propose) returns. During a deployment it travels from a
+    /// member with the reference program to the replica of the caller.
+    type Answer: Serialize + DeserializeOwned + Send + 'static;
 
     /// The newest version of the commands that this program understands. A replica that finds a
     /// newer one in the log ends with an error; it must not guess. So commands are proposed as the
@@ -39,11 +39,9 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
     /// replica.
     const RETIRED_FIELDS: &'static [&'static str] = &[];
 
-    /// Whether the log keeps the answers of commands with a request id.
-    /// [`Log::submit_once`](crate::Log::submit_once) needs [`Answers::KEPT`], in the programs of
-    /// all replicas. To notice a new program that gives other answers, the replicas need that or
-    /// [`Answers::COMPARED`].
-    const ANSWERS: Answers<Self::Answer> = Answers::NOT_KEPT;
+    /// Whether the log keeps the answers of commands with a request id, and how long.
+    /// [`Log::submit_once`](crate::Log::submit_once) needs them in the programs of all replicas.
+    const ANSWERS: Answers<Self::Answer> = Answers::KEPT;
 
     /// The first [version](State::VERSION) that understands this command; by default any. Until the
     /// replica [proposes that version](crate::Log::command_version), it refuses the command with a
@@ -120,13 +118,13 @@ impl<A> Keeping<A> {
 }
 
 impl<A> Answers<A> {
-    /// Commands cannot have request ids, and replicas cannot compare their answers.
+    /// Commands cannot have request ids, and states on disk do not compare their answers.
     pub const NOT_KEPT: Answers<A> = Answers(None, None);
 }
 
 impl<A: Serialize> Answers<A> {
-    /// Commands cannot have request ids, but replicas compare their answers, as they do those that
-    /// are kept. So they notice a new program that gives other ones.
+    /// Commands cannot have request ids, but [states on disk](crate::DiskState) compare their
+    /// answers, as they do those that are kept.
     pub const COMPARED: Answers<A> = Answers(None, Some(digest::unordered_digest));
 }
 

@@ -15,7 +15,7 @@ use std::time::Duration;
 const OLD: u8 = 0;
 /// It ignores amounts from 100 on.
 const STRICT: u8 = 1;
-const SAME: u8 = 2;
+const PATIENCE: Duration = Duration::from_millis(100);
 
 /// Its answers show its total only if it is `LOUD`.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -86,11 +86,13 @@ fn cluster<const LOUD: bool>(name: &str, n: usize) -> (Vec<Config>, Vec<Log<Sum<
     (configs, logs)
 }
 
-/// Stops a replica without a copy of its state.
+/// Leaves the directory as a kill under load does.
 fn kill<S: State>(log: &Log<S>, config: &Config) {
     log.close().wait().unwrap();
-    // A snapshot may have made the file unnecessary.
-    let _ = std::fs::remove_file(config.storage.as_ref().unwrap().join("stopped"));
+    for file in ["stopped", "progress"] {
+        // A snapshot may have made the first unnecessary.
+        let _ = std::fs::remove_file(config.storage.as_ref().unwrap().join(file));
+    }
 }
 
 #[test]
@@ -109,82 +111,59 @@ fn a_new_program_takes_the_state_instead_of_replaying() {
             new.extend(events.open(std::slice::from_ref(config)));
         }
 
-        wait_until("one takes over", || events.has("took_over"));
         new.iter().for_each(|log| assert_eq!(total(log), 507));
-        assert_eq!(events.has("has_snapshot"), !is_orderly);
-        assert!(events.has("answers_uncompared") && !events.has("results_unchecked"));
+        assert!(events.has("reference") && !events.has("results_changed"));
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_program_with_other_answers_shows_nothing_and_goes_on_voting() {
+fn a_member_gives_the_answers_of_the_program_of_the_majority() {
     let (configs, old) = cluster::<true>("programs-canary", 3);
     let events = Events::default();
     old[2].close().wait().unwrap();
     let canary = events.open::<Sum<STRICT>>(&configs[2..]).remove(0);
-    assert_eq!(canary.propose(1).wait(), Ok(508));
 
-    assert_eq!(canary.propose(100).wait(), Err(Error::Unknown));
-    assert!(events.has("answers_differ"));
-    wait_until("it is not ready", || !canary.status().health.is_ready);
-    assert!(canary.read_stale(|sum| sum.0).timeout(Duration::from_millis(300)).wait().is_err());
+    assert_eq!(canary.propose(100).wait(), Ok(607));
+    assert_eq!(total(&canary), 607);
+    assert!(events.has("answers_differ") && canary.status().health.is_ready);
 
     old[1].close().wait().unwrap();
-    assert_eq!(old[0].propose(1).wait(), Ok(609));
-
-    // A restart does not make it forget that.
-    canary.close().wait().unwrap();
-    let error = match open_log::<Sum<STRICT>>(configs[2].clone()).wait() {
-        Ok(again) => wait_for("it stops", || again.read(|_| ()).wait().err()),
-        Err(error) => error,
-    };
-    assert!(error.to_string().contains("HEARDOF_ACCEPT_CHANGED_RESULTS="), "{error}");
-    assert_eq!(total(&events.open::<Sum<OLD>>(&configs[2..])[0]), 609);
+    let second = events.open::<Sum<STRICT>>(&configs[1..2]).remove(0);
+    assert_eq!(second.propose(100).wait(), Ok(607));
+    assert_eq!(old[0].propose(100).wait(), Ok(607));
+    assert_eq!([total(&old[0]), total(&second), total(&canary)], [607; 3]);
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_replay_that_nobody_can_confirm_is_reported_and_can_be_undone() {
-    for n in [1, 3] {
-        let (configs, old) = cluster::<false>(&format!("programs-way-back-{n}"), n);
-        // The members replay from different snapshots, so some have to take a copy.
-        old[1..].iter().take(1).for_each(|log| _ = log.snapshot().wait().unwrap());
-        assert_eq!(old[0].propose(500).wait(), Ok(1007));
-        old.iter().for_each(|log| assert_eq!(total(log), 1007));
+fn a_kill_of_all_under_load_needs_the_old_program_or_consent() {
+    for (n, consents) in [(1, false), (1, true), (3, false), (3, true)] {
+        let (configs, old) = cluster::<true>(&format!("programs-killed-{n}-{consents}"), n);
         old.iter().zip(&configs).for_each(|(log, config)| kill(log, config));
 
+        let opening = Vec::from_iter(configs.iter().map(|it| open_log::<Sum<STRICT>>(it.clone())));
+        let logs = Vec::from_iter(opening.into_iter().map(|log| log.wait().unwrap()));
+        let is_advice = |error: &String| error.contains("HEARDOF_ACCEPT_CHANGED_RESULTS=");
+        let error = wait_for("one stops", || {
+            let mut reads = logs.iter().map(|log| log.read(|_| ()).timeout(PATIENCE).wait());
+            reads.find_map(|read| read.err().map(|it| it.to_string()).filter(is_advice))
+        });
+        assert!(error.contains("2 commands"), "{error}");
+        logs.iter().for_each(|log| drop(log.close().wait()));
+
         let events = Events::default();
-        for _ in 0..2 {
-            let new = events.open::<Sum<STRICT, false>>(&configs);
-            let answer = new[0].propose(1).wait().unwrap();
-            assert!(answer < 1000 && new.iter().all(|log| total(log) == answer));
-            new.iter().for_each(|log| log.close().wait().unwrap());
-        }
-        assert!(events.has("results_unchecked"));
-
-        let back = events.open::<Sum<OLD, false>>(&configs);
-        back.iter().for_each(|log| assert_eq!(total(log), 1009));
+        let new = if consents {
+            events.open_with::<Sum<STRICT>>(&configs, Builder::accept_changed_results)
+        } else {
+            let old = events.open::<Sum<OLD>>(&configs);
+            old.iter().for_each(|log| assert_eq!(total(log), 507));
+            old.iter().for_each(|log| log.close().wait().unwrap());
+            events.open::<Sum<STRICT>>(&configs)
+        };
+        new.iter().for_each(|log| assert_eq!(total(log), if consents { 7 } else { 507 }));
+        assert_eq!(events.has("results_changed"), consents);
     }
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_advice_of_the_warning_restores_answers_whose_hash_was_lost() {
-    let (configs, old) = cluster::<true>("programs-advice", 3);
-    for (log, config) in old.iter().zip(&configs) {
-        kill(log, config);
-        std::fs::remove_file(config.storage.as_ref().unwrap().join("progress")).unwrap();
-    }
-
-    let events = Events::default();
-    let new = events.open::<Sum<STRICT>>(&configs);
-    assert_eq!(new[0].propose(1).wait(), Ok(8));
-    assert!(events.has("results_unchecked"));
-    new.iter().for_each(|log| log.close().wait().unwrap());
-
-    let back = events.open_with::<Sum<OLD>>(&configs, Builder::accept_changed_results);
-    back.iter().for_each(|log| assert_eq!(total(log), 508));
 }
 
 #[test]
@@ -231,20 +210,6 @@ fn a_replica_that_stops_on_a_condition_refuses_requests_while_it_stores_its_stat
 
     STOPS.store(false, SeqCst);
     log.close().wait().unwrap();
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_replay_is_compared_with_the_answers_before_a_kill() {
-    let (configs, old) = cluster::<true>("programs-answers", 1);
-    kill(&old[0], &configs[0]);
-
-    let error = open_log::<Sum<STRICT>>(configs[0].clone()).wait().unwrap_err();
-    assert!(error.to_string().contains("other answers"), "{error}");
-
-    let events = Events::default();
-    assert_eq!(total(&events.open::<Sum<SAME>>(&configs)[0]), 507);
-    assert!(events.has("took_over") && !events.has("results_unchecked"));
 }
 
 #[test]

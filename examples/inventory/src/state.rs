@@ -17,6 +17,7 @@ pub enum Command {
 }
 
 /// There are fewer than were to be reserved.
+#[derive(Serialize, Deserialize)]
 pub struct TooFew;
 
 impl State for Inventory {

@@ -46,9 +46,9 @@ const OF_DEPLOYMENTS: [Bug; 9] = [
     Bug::FoundingUnstored,
     Bug::FoundingUnshared,
     Bug::ReplayUnchecked,
-    Bug::ReplayTrusted,
+    Bug::CachePromoted,
     Bug::AnswersUnconfirmed,
-    Bug::OriginUnchecked,
+    Bug::CommandsUnpassed,
     Bug::NewestVersionProposed,
 ];
 const DEPLOYMENTS: &str = "deployments";

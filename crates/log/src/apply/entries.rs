@@ -149,6 +149,19 @@ impl Entries {
         buffer.wake();
     }
 
+    /// The same for a state that replaces a cache, whose commands up to this index it shares.
+    pub(crate) fn return_to(&self, index: u64) {
+        let mut buffer = lock(&self.buffer);
+        let mut kept = Strings::default();
+        buffer.entries.drain(|command, label| {
+            if label.index <= index {
+                kept.push(label, |out| out.extend_from_slice(command));
+            }
+        });
+        buffer.entries = kept;
+        buffer.released = buffer.released.min(index);
+    }
+
     /// Keeps a command and the later ones from subscribers until the next
     /// [release](Entries::release). False if one may have seen it.
     pub(crate) fn withhold(&self, id: CommandId) -> bool {

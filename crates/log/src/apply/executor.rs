@@ -2,6 +2,7 @@
 
 use super::head::Head;
 use crate::activity::Activity;
+use crate::deployment::stopped::FrozenState;
 use crate::encoding::Layout;
 use crate::machine::digests::{Digest, DigestJob, StorageDigests};
 use crate::machine::founding::InitialDigest;
@@ -64,6 +65,8 @@ pub(crate) trait Executor: Sized + Send + 'static {
     const VERSION: u16;
     const RETIRED_FIELDS: &'static [&'static str];
     const ANSWERS: Answers<Answer<Self>>;
+    /// How answers travel between programs, and how a cache compares them.
+    const CODEC: Answers<Answer<Self>> = Answers::NOT_KEPT;
     /// Whether commands may have a [stamp](crate::state::stamp).
     const HAS_STAMPS: bool = false;
     /// Such a state replays only what a crash has lost, and has no
@@ -144,8 +147,16 @@ pub(crate) trait Executor: Sized + Send + 'static {
     fn reader(&self) -> Box<dyn SnapshotReader>;
     /// Takes the state that such a reader has read, in which the slots before `slot` are applied.
     fn install(&mut self, reader: Box<dyn Any>, slot: u64) -> Result<Head, StateFault>;
-    /// The same for a state in memory, if it can be read and its head is wanted.
-    fn install_if(&mut self, _: Box<dyn Any>, _is_wanted: &dyn Fn(&Head) -> bool) -> Option<Head> {
+    /// The same for a state in memory, if its head is wanted.
+    fn install_if(
+        &mut self,
+        _: Box<dyn Any>,
+        _: &dyn Fn(&Head) -> bool,
+    ) -> Result<Option<Head>, StateFault> {
+        Ok(None)
+    }
+    /// One copy of a state in memory for both a snapshot and its digest.
+    fn freeze(&self, _: Head) -> Option<FrozenState> {
         None
     }
 

@@ -5,6 +5,7 @@ use super::executor::{Executable, Execution, Executor, Failure, Replicated, chec
 use super::head::Head;
 use super::snapshot::Snapshot;
 use crate::activity::Activity;
+use crate::deployment::stopped::FrozenState;
 use crate::encoding::{Layout, with_command};
 use crate::machine::FaultCell;
 use crate::machine::digests::{Digest, DigestJob};
@@ -60,6 +61,7 @@ impl<S: State> Executor for Undo<S> {
     const VERSION: u16 = S::VERSION;
     const RETIRED_FIELDS: &'static [&'static str] = S::RETIRED_FIELDS;
     const ANSWERS: Answers<S::Answer> = S::ANSWERS;
+    const CODEC: Answers<S::Answer> = Answers::KEPT;
 
     fn new(state: S, env: &Environment, activity: &Arc<Activity>) -> Undo<S> {
         let began = env.system.monotonic_time();
@@ -176,9 +178,22 @@ impl<S: State> Executor for Undo<S> {
         &mut self,
         reader: Box<dyn Any>,
         is_wanted: &dyn Fn(&Head) -> bool,
-    ) -> Option<Head> {
-        let snapshot = Snapshot::from_reader(reader).ok()?;
-        is_wanted(&snapshot.head).then(|| self.take(snapshot).ok())?
+    ) -> Result<Option<Head>, StateFault> {
+        let snapshot = Snapshot::from_reader(reader)?;
+        is_wanted(&snapshot.head).then(|| self.take(snapshot)).transpose()
+    }
+
+    fn freeze(&self, head: Head) -> Option<FrozenState> {
+        let state = Box::new(self.state.clone());
+        let snapshot = Arc::new(Snapshot { version: self.version, head, state });
+        let fault = FaultCell::default();
+        let writer = snapshot.clone().shared_writer(fault.clone());
+
+        let digest = move || {
+            let state: &dyn Any = &*snapshot.state;
+            Some(digest_within(state.downcast_ref::<S>()?, &Layout::default()))
+        };
+        Some(FrozenState { writer, fault, digest: Box::new(digest) })
     }
 }
 

@@ -3,6 +3,7 @@
 
 mod deployment;
 mod exceptions;
+mod guests;
 mod inner;
 mod lender;
 mod restart;
@@ -20,11 +21,9 @@ use crate::activity::{Activity, PanicHook, Position, Restart};
 use crate::cluster::SKIPPED_SLOTS;
 use crate::config::settings::Settings;
 use crate::deployment::aborted::Aborted;
-use crate::deployment::lineage::{Lineage, Program};
+use crate::deployment::lineage::Lineage;
 use crate::deployment::panics::Previewed;
-use crate::deployment::vetting::Vetting;
-use crate::encoding::{DecodeError, Format, command_format, decode_command, encode_command};
-use crate::injected_bug::{Bug, injected};
+use crate::encoding::{DecodeError, decode_command, encode_command};
 use crate::machine::{FaultCell, InnerMachine};
 use crate::note::Notes;
 use crate::platform::environment::Environment;
@@ -33,10 +32,10 @@ use crate::request::error::{Error, RequestError};
 use crate::request::outcome::Found;
 use crate::request::questions::View;
 use crate::request::request_id::Tag;
-use crate::request::requests::Requests;
+use crate::request::requests::{Requests, Route};
 use crate::request::retained::Retained;
 use crate::state::command::{CommandId, Record, RecordKind};
-use crate::state::digest::{answer_digest, had_positional, pair, words};
+use crate::state::digest::{had_positional, pair};
 use crate::state::fault::{StateFault, StorageStep};
 use crate::state::group;
 use crate::state::stamp;
@@ -49,7 +48,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
-use verdicts::Cause;
 
 type Outcome<S> = Result<<S as Replicated>::Answer, RequestError>;
 
@@ -80,7 +78,7 @@ pub(crate) struct Machine<S: Replicated, R = SharedRequests<S>> {
     lineage: Lineage,
     /// False while those five need no attention.
     has_exceptions: bool,
-    dealings: Dealings,
+    dealings: Dealings<S>,
     /// It executes the commands in its journals.
     is_replaying: bool,
     /// The indices of the commands that no run has answered, by the word of the operator.
@@ -124,17 +122,12 @@ impl<S: Replicated> Machine<S> {
             ProgramId(pair(env.system.executable(), ProgramId::named(type_name::<S>()).0))
         });
         let remedies = settings.remedies.clone().with_environment(id, &events);
-        let program = Program {
-            id,
-            hashes_answers: S::Executor::ANSWERS.1.is_some(),
-            accepts_changes: remedies.accepts_changed_results,
-        };
-
-        let words = |bytes: &[u8]| decode::<S>(bytes).map(|it| words(&it)).unwrap_or_default();
-        requests.borrow_mut().vetting = Vetting::new(words, env.system.monotonic_time());
+        requests.borrow_mut().set_route(Route::Hold);
         let lifetime = S::Executor::ANSWERS.0.map_or(0, |keeping| keeping.lifetime_millis());
         requests.borrow_mut().retained = Retained::new(lifetime, settings.max_request_keys);
         let notes = Notes::of(env, settings);
+        let records = notes.as_ref().map(|notes| Records::open(notes, id));
+        let was_closed = records.as_ref().is_some_and(|records| records.progress.is_closed());
 
         let mut machine = Self {
             head: Head::default(),
@@ -150,10 +143,10 @@ impl<S: Replicated> Machine<S> {
             previewed: Previewed::default(),
             skips: BTreeMap::new(),
             aborted,
-            records: notes.as_ref().map(|notes| Records::open(notes, id)),
-            lineage: Lineage::new(program),
+            records,
+            lineage: Lineage::new(id, remedies.accepts_changed_results, was_closed),
             has_exceptions: true,
-            dealings: Dealings::default(),
+            dealings: Dealings::new(env.system.monotonic_time()),
             is_replaying: true,
             unanswered: remedies.unanswered,
             founding: Founding::new(notes.as_ref(), events),
@@ -167,7 +160,7 @@ impl<S: Replicated> Machine<S> {
             Ok(head) => {
                 machine
                     .enter_slot(machine.executor.committed().map_or(0, |committed| committed.slot));
-                machine.take_head(head);
+                machine.take_head(head, false);
                 machine.founding.open(&mut machine.executor);
             }
             Err(fault) => machine.fault.set(fault),
@@ -204,7 +197,8 @@ impl<S: Replicated> Machine<S> {
     }
 
     /// The executor has a state that precedes the current slot, and this is its head.
-    fn take_head(&mut self, mut head: Head) {
+    /// `is_known`: this machine has met all of its commands.
+    fn take_head(&mut self, head: Head, is_known: bool) {
         let skipped = head.time.saturating_sub(self.head.time);
         self.renew_inquiries(&head);
 
@@ -213,22 +207,16 @@ impl<S: Replicated> Machine<S> {
         let is_same_history =
             |last: &u64| self.index.saturating_sub(*last) < first_index(SKIPPED_SLOTS - 1);
         self.last_command = head.last_index.filter(is_same_history).unwrap_or(self.index);
-        self.entries.skip_to(self.last_command);
-
-        self.lineage.install(head.term.take(), self.last_command);
-        if !self.is_replaying {
-            self.lineage.note_fetched();
+        if let Some(records) = &mut self.records {
+            records.skip_to(self.index, self.is_replaying);
         }
-        self.dealings.forget_state();
-        self.set_head(head);
-        self.follow_lineage();
 
-        let passed = self.records.as_mut().and_then(|records| records.skip_to(self.index));
-        if let Some(Err(fault)) =
-            passed.filter(|_| self.is_replaying).map(|it| self.check_answers(it))
-        {
-            self.fault.set(fault);
+        let term = head.term.as_ref().map_or(0, |term| term.number);
+        if !self.is_replaying && term > self.lineage.term_number() && self.last_command < term {
+            self.dealings.unstored = Some(term);
         }
+        self.lineage.has_joined |= !self.is_replaying;
+        self.set_head(head, is_known);
 
         let mut requests = self.requests.borrow_mut();
         let last =
@@ -240,10 +228,22 @@ impl<S: Replicated> Machine<S> {
     }
 
     /// Takes a head as it was stored.
-    fn set_head(&mut self, mut head: Head) {
+    fn set_head(&mut self, mut head: Head, is_known: bool) {
+        let is_doubtful = std::mem::take(&mut self.dealings.has_doubtful_entries);
+        if is_known && !is_doubtful && head.panics.open.is_empty() {
+            self.entries.return_to(self.last_command);
+        } else {
+            self.entries.skip_to(self.last_command);
+        }
+
+        self.lineage.install(head.term.take(), self.last_command);
+        self.lineage.keep_tally(!self.is_replaying && !S::Executor::IS_ON_DISK, self.last_command);
+        self.dealings.forget_state();
         head.completed.hand_over(&mut self.requests.borrow_mut().retained, head.time);
         self.head = head;
         self.publish_ids();
+        self.follow_lineage();
+        self.release_entries();
     }
 
     /// Tells the requests of this program the time of the log, and when the next id expires.
@@ -258,7 +258,9 @@ impl<S: Replicated> Machine<S> {
     /// Executes a record, or those for which a group stands.
     #[inline]
     fn execute_all(&mut self, mut record: Record<'_>) -> Result<(), StateFault> {
-        check_version::<S::Executor>(record.version)?;
+        if record.version > S::Executor::VERSION && record.kind != RecordKind::Takeover {
+            check_version::<S::Executor>(record.version)?;
+        }
         let is_group = record.kind == RecordKind::Group;
         loop {
             let next = if is_group { group::take(&mut record)? } else { record };
@@ -356,6 +358,9 @@ impl<S: Replicated> Machine<S> {
             // A kept answer is as final as one that was sent.
             requests.answers += 1;
             requests.counters.ids = self.head.completed.len() as u64;
+        } else if outcome.as_ref().is_err_and(|error| *error == RequestError::Unknown) {
+            // A cache has passed over it. Subscribers must not get its retry.
+            self.head.completed.insert(&tag, None, self.head.time);
         } else if self.skips.contains_key(&self.index) {
             // A retry would stop the cluster again.
             self.head.completed.insert(&tag.of_another_command(), None, self.head.time);
@@ -395,53 +400,36 @@ impl<S: Replicated> Machine<S> {
     ) -> Result<T, StateFault> {
         let id = CommandId { incarnation: record.incarnation, number: record.number };
         let encoded = S::Executor::without_stamp(command);
-        // The log has no verdicts on commands in format 1: a member may not have known verdicts.
-        let needs_verdict = || matches!(command_format(encoded), Ok(Format::Cbor));
         let answers = {
             let mut requests = self.requests.borrow_mut();
             requests.counters.commands += 1;
             requests.answers
         };
-        if self.has_exceptions {
-            if let Some(error) = self.leave_out(id, needs_verdict()) {
-                return Ok(then(self, Err(error.into())));
-            }
-            self.begin_carefully()?;
-        }
-
         let time = Duration::from_millis(self.head.time);
         let execution = Execution { id, time, version: record.version, answers };
+        if self.has_exceptions
+            && let Some(error) = self.begin_exception(execution, encoded)?
+        {
+            return Ok(then(self, Err(error.into())));
+        }
+
         self.activity.enter_command(self.index);
         let mut report = |field: &str| self.warnings.unknown_field(field);
         match self.executor.apply(command, execution, &mut report) {
             Ok(answer) => {
                 self.note_finished()?;
                 self.last_command = self.index;
-                if let Some(hash) = S::Executor::ANSWERS.1
-                    && self.lineage.hashes_answers()
-                {
-                    self.lineage.add_answer(answer_digest(id, || hash(&answer, None)));
-                }
                 if self.has_exceptions {
-                    self.end_exception(id);
+                    self.end_exception(id, &answer);
                 }
                 if self.entries.are_kept() {
                     self.publish(Label { index: self.index, execution }, encoded);
                 }
                 Ok(then(self, Ok(answer)))
             }
-            Err(Failure::Fault(fault)) if injected(Bug::UndecodableSkipped) => {
-                Ok(then(self, Err(Error::Refused(fault.to_string().into()).into())))
-            }
-            Err(Failure::Fault(fault)) => {
-                self.note_failure(&fault);
-                Err(fault)
-            }
-            Err(Failure::Panicked(message)) => {
-                self.note_finished()?;
-                self.end_carefully();
-                self.note_panic(id, &message, needs_verdict(), Cause::Panic);
-                Ok(then(self, Err(Error::Panicked(message).into())))
+            Err(failure) => {
+                let error = self.fail_command(failure, execution, encoded)?;
+                Ok(then(self, Err(error.into())))
             }
         }
     }
@@ -473,7 +461,7 @@ impl<S: Replicated> Machine<S> {
     }
 
     fn release_entries(&self) {
-        if !self.entries.are_kept() {
+        if !self.entries.are_kept() || self.requests.borrow().holds_reads() {
             return;
         }
 

@@ -77,8 +77,11 @@ impl Snapshot {
         state: Box<dyn AnyState>,
         fault: FaultCell,
     ) -> SnapshotWriter {
-        let snapshot = Snapshot { version, head, state };
-        Arc::new(move |take| snapshot.write(take).map_err(|error| fault.set(error)) == Ok(true))
+        Arc::new(Snapshot { version, head, state }).shared_writer(fault)
+    }
+
+    pub(crate) fn shared_writer(self: Arc<Self>, fault: FaultCell) -> SnapshotWriter {
+        Arc::new(move |take| self.write(take).map_err(|error| fault.set(error)) == Ok(true))
     }
 
     /// A reader for snapshots with a state of the same type.

@@ -1,23 +1,13 @@
-//! Holds the answers of this program until an authority has confirmed the state that they are from.
+//! Holds what is read from a cache until an authority has had the same answers up to that state.
 //! The [lineage](super::lineage) says when that is.
 
 use super::lineage::Access;
 use super::panics::Delivery;
 use std::collections::VecDeque;
 
-/// Which requests the replica begins. The others wait, because their answers might be lost.
-#[derive(Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) enum Intake {
-    #[default]
-    All,
-    Reads,
-    Nothing,
-}
-
 #[derive(Default)]
 pub(crate) struct Gate {
     access: Access,
-    intake: Intake,
     /// Each with the position that has to be confirmed.
     held: VecDeque<(u64, Delivery)>,
 }
@@ -29,21 +19,15 @@ impl Gate {
     }
 
     pub(crate) fn holds_reads(&self) -> bool {
-        self.intake == Intake::Nothing
-    }
-
-    #[inline]
-    pub(crate) fn holds_commands(&self) -> bool {
-        self.intake != Intake::All
+        self.access == Access::Closed
     }
 
     pub(crate) fn has_answers(&self) -> bool {
         !self.held.is_empty()
     }
 
-    pub(crate) fn set(&mut self, access: Access, intake: Intake) {
+    pub(crate) fn set(&mut self, access: Access) {
         self.access = access;
-        self.intake = intake;
         if access == Access::Closed {
             self.drop_answers();
         }

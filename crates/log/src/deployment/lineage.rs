@@ -1,21 +1,20 @@
-//! Which program has produced the state of this replica, and whether clients may see that state.
+//! Which program has produced the state of this replica, and what that state may be used for.
 //!
-//! The log names one *reference program* at a time, and its results are the true ones. A *term* begins
-//! with a [`Takeover`]: the state of its proposer becomes the reference, and so does its program. A
-//! replica with that state and that program is an *authority*, and answers at once. Any other one
-//! holds its answers back until an authority attests that it has had the same.
+//! The log names one *reference program* for each command. A *term* begins with a [`Takeover`], and
+//! with the state of the earlier program. A replica with that state and the reference program is an
+//! *authority*. Only authorities propose and answer commands, and only their states are sent and
+//! stored. The state of any other replica is a cache for its reads.
 //!
 //! ```text
-//!   Exact ── another program executes ─┬─ what an earlier run has ─► Replayed ◄── is replaced by a copy
-//!                                      ├─ what it has missed ──────► CatchingUp ─┐ the same answers
-//!                                      └─ new commands ────────────► Compared ◄──┘
-//!                                                                       └── other answers ──► Differs
+//!   Exact ── a command of another program ─┬─► Cached ── a difference ──► Discarded ── a copy ──► Exact
+//!                                          └─► Replayed or Tentative ── no copy exists ──► Exact
 //! ```
 //!
-//! [`succession`] says who takes over when no authority is left. `testdata/models/programs.rs` is the
-//! proved model of these rules; change it with them.
+//! [`succession`] says when the program changes. `testdata/models/programs.rs` is the proved model of
+//! these rules; change it with them.
 
 pub(crate) mod succession;
+mod tally;
 mod term;
 #[cfg(test)]
 mod tests;
@@ -23,36 +22,23 @@ mod tests;
 pub(crate) use term::{ProgramTerm, Takeover};
 
 use crate::injected_bug::{Bug, injected};
-use crate::machine::programs::{Attestation, Rank};
+use crate::machine::programs::{Attestation, Query, Rank, Reply};
 use crate::program_id::ProgramId;
+use crate::remedies::Gap;
 use crate::state::command::CommandId;
-use std::collections::{BTreeMap, VecDeque};
-use term::Provenance;
-
-/// A replica with more unconfirmed commands takes a copy of the state instead.
-const MAX_UNCONFIRMED: usize = 1 << 20;
-
-/// The program of this replica.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Program {
-    pub(crate) id: ProgramId,
-    pub(crate) hashes_answers: bool,
-    /// The operator intends other answers than those of the reference program.
-    pub(crate) accepts_changes: bool,
-}
+use tally::Tally;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Fidelity {
     Exact,
-    Compared,
-    /// It becomes `Compared` with its first attestation.
-    CatchingUp,
-    /// Equal answers do not suffice, because they need not show all that a command has changed.
+    /// Reads see it as far as an authority has had the same answers.
+    Cached,
+    /// No command is executed in it.
+    Discarded,
+    /// The operator has consented to the replay, or the commands are from before release 0.2.
     Replayed,
-    /// It has executed this command, which the log has left out.
-    Spoiled(CommandId),
-    /// Some answer up to this index was not that of the reference program.
-    Differs(u64),
+    /// It counts if no member has run since its orderly stop, so that nobody has answered them.
+    Tentative,
 }
 
 /// What clients may get from the state.
@@ -60,61 +46,65 @@ pub(crate) enum Fidelity {
 pub(crate) enum Access {
     #[default]
     Open,
-    /// An answer waits until this position is confirmed.
+    /// An answer waits until this index is confirmed.
     After(u64),
     Closed,
 }
 
-/// The state after a record, until an authority has attested it.
-#[derive(Clone, Copy)]
-struct Step {
-    position: u64,
-    answers: u64,
-    command: Option<CommandId>,
+/// Where a command comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Occasion {
+    /// A stored state has it.
+    Stored,
+    Journal,
+    Log,
+}
+
+/// The result of a comparison with an authority.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Comparison {
+    Equal(u64),
+    Different(u64),
+    Impossible,
 }
 
 pub(crate) struct Lineage {
-    program: Program,
-    /// `None` before the first takeover. Then every replica answers at once.
+    pub(crate) id: ProgramId,
+    pub(crate) has_consent: bool,
+    /// `None` before the first takeover, when any program counts as the reference.
     term: Option<ProgramTerm>,
     fidelity: Fidelity,
-    /// This run is past the commands from before its start: it has passed a read barrier, been
-    /// confirmed or given a state, or been ready without need of an authority.
-    has_joined: bool,
-    /// An earlier run may have executed the commands up to this index.
-    executed_before: u64,
-    /// The position of the state that was installed last.
+    /// A stored state has to reach this index in order to stand for the last exact one.
     base: u64,
-    unconfirmed: VecDeque<Step>,
-    /// For each proposer, its first command that was executed without a step.
-    unrecorded: BTreeMap<u64, u64>,
-    /// How many commands another program has executed since the last attestation.
-    unchecked: u64,
-    /// An attestation for a position that this replica has not reached.
-    ahead: Option<Attestation>,
-    /// The last one that it has reached.
-    reached: Option<Attestation>,
+    /// The commands since.
+    gap: Option<Gap>,
+    /// See [`Details`](crate::machine::programs::Details).
+    pub(crate) has_joined: bool,
+    pub(crate) was_closed: bool,
+    /// All members report that.
+    pub(crate) were_all_closed: bool,
+    has_met_authority: bool,
+    /// `None` while no replica needs the hashes of the answers.
+    tally: Option<Tally>,
+    confirmed: u64,
 }
 
 impl Lineage {
-    pub(crate) fn new(program: Program) -> Lineage {
+    pub(crate) fn new(id: ProgramId, has_consent: bool, was_closed: bool) -> Lineage {
         Lineage {
-            program,
+            id,
+            has_consent,
             term: None,
             fidelity: Fidelity::Exact,
-            has_joined: false,
-            executed_before: u64::MAX,
             base: 0,
-            unconfirmed: VecDeque::new(),
-            unrecorded: BTreeMap::new(),
-            unchecked: 0,
-            ahead: None,
-            reached: None,
+            gap: None,
+            has_joined: false,
+            was_closed,
+            were_all_closed: false,
+            has_met_authority: false,
+            tally: None,
+            confirmed: 0,
         }
-    }
-
-    pub(crate) fn program(&self) -> Program {
-        self.program
     }
 
     pub(crate) fn term(&self) -> Option<&ProgramTerm> {
@@ -125,66 +115,65 @@ impl Lineage {
         self.term.as_ref().map_or(0, |term| term.number)
     }
 
+    pub(crate) fn reference(&self) -> Option<ProgramId> {
+        self.term.as_ref().map(|term| term.program)
+    }
+
     pub(crate) fn fidelity(&self) -> Fidelity {
         self.fidelity
     }
 
-    pub(crate) fn unchecked(&self) -> u64 {
-        self.unchecked
+    pub(crate) fn gap(&self) -> Gap {
+        let program = self.reference().unwrap_or(self.id);
+        self.gap.unwrap_or(Gap { program, own: self.id, commands: 0 })
     }
 
-    pub(crate) fn has_reference_program(&self) -> bool {
-        self.term.as_ref().is_some_and(|term| term.program == self.program.id)
+    pub(crate) fn is_exact(&self) -> bool {
+        self.fidelity == Fidelity::Exact
+    }
+
+    /// Whether a command that fails here is no matter for the log.
+    pub(crate) fn is_cache(&self) -> bool {
+        !matches!(self.fidelity, Fidelity::Exact | Fidelity::Replayed)
     }
 
     pub(crate) fn is_authority(&self) -> bool {
-        self.fidelity == Fidelity::Exact && self.has_reference_program()
+        self.is_exact() && self.reference() == Some(self.id)
     }
 
-    /// Whether it needs an authority.
-    #[inline]
     pub(crate) fn is_dependent(&self) -> bool {
         self.term.is_some() && !self.is_authority()
     }
 
+    /// Whether it has to see each command.
+    pub(crate) fn is_watchful(&self) -> bool {
+        let is_summed = self.term.as_ref().is_some_and(|term| term.hashes_answers);
+        self.is_dependent() || self.tally.is_some() || is_summed
+    }
+
+    fn may_replay(&self) -> bool {
+        let is_earlier = self.term.as_ref().is_none_or(ProgramTerm::is_earlier);
+        self.has_consent || is_earlier || injected(Bug::ReplayUnchecked)
+    }
+
     pub(crate) fn rank(&self) -> Rank {
         match self.fidelity {
-            Fidelity::Exact if self.has_reference_program() => Rank::Authority,
+            Fidelity::Exact if self.is_authority() => Rank::Authority,
             Fidelity::Exact => Rank::Exact,
-            Fidelity::Compared => Rank::Compared,
-            Fidelity::CatchingUp | Fidelity::Replayed | Fidelity::Spoiled(_) => Rank::Unchecked,
-            Fidelity::Differs(_) => Rank::Differs,
+            Fidelity::Cached if self.may_replay() => Rank::Compared,
+            Fidelity::Replayed => Rank::Replayed,
+            Fidelity::Tentative if self.were_all_closed => Rank::Replayed,
+            Fidelity::Cached | Fidelity::Tentative | Fidelity::Discarded => Rank::Cache,
         }
     }
 
-    pub(crate) fn access(&self) -> Access {
-        match self.unconfirmed.back() {
-            _ if self.rank() < Rank::Compared => Access::Closed,
-            Some(last) if !injected(Bug::AnswersUnconfirmed) => Access::After(last.position),
-            _ => Access::Open,
-        }
-    }
-
-    /// Until it has joined, the next slot may close the access, and the answer would be lost.
-    pub(crate) fn takes_commands(&self) -> bool {
-        !self.is_dependent() || self.has_joined && self.rank() >= Rank::Compared
-    }
-
-    pub(crate) fn compares_answers(&self) -> bool {
-        self.hashes_answers() && !self.program.accepts_changes
-    }
-
-    #[inline]
-    pub(crate) fn hashes_answers(&self) -> bool {
-        self.program.hashes_answers && self.term.as_ref().is_some_and(|term| term.hashes_answers)
-    }
-
-    /// The states of replicas with the reference program have to be equal, not only their answers.
-    pub(crate) fn needs_copy(&self) -> bool {
+    pub(crate) fn access(&self, last_command: u64) -> Access {
         match self.fidelity {
-            Fidelity::Exact | Fidelity::Differs(_) => false,
-            Fidelity::Compared | Fidelity::CatchingUp => self.has_reference_program(),
-            Fidelity::Replayed | Fidelity::Spoiled(_) => true,
+            Fidelity::Exact => Access::Open,
+            Fidelity::Cached if injected(Bug::AnswersUnconfirmed) => Access::Open,
+            Fidelity::Cached if self.confirmed < last_command => Access::After(last_command),
+            Fidelity::Cached => Access::Open,
+            _ => Access::Closed,
         }
     }
 
@@ -193,239 +182,173 @@ impl Lineage {
         self.term.as_ref().map_or(last_command, |term| term.marked.max(last_command))
     }
 
-    pub(crate) fn answers(&self) -> u64 {
-        self.term.as_ref().map_or(0, |term| term.answers)
-    }
-
-    /// Whether the state is known not to be the reference. It is never stored or copied.
-    pub(crate) fn is_wrong(&self) -> bool {
-        matches!(self.fidelity, Fidelity::Spoiled(_) | Fidelity::Differs(_))
-    }
-
-    /// What a snapshot stores.
-    pub(crate) fn stored(&self) -> Option<ProgramTerm> {
-        let provenance = match self.fidelity {
-            Fidelity::Exact => Provenance::Exact,
-            Fidelity::Compared => Provenance::Compared,
-            _ => Provenance::Replayed,
-        };
-        self.term.clone().map(|term| ProgramTerm { provenance, ..term })
+    pub(crate) fn base(&self, last_command: u64) -> u64 {
+        if self.is_exact() { self.base.max(last_command) } else { self.base }
     }
 }
 
-/// The start of a run, and other states.
+/// What changes the fidelity.
 impl Lineage {
-    /// The journals are replayed. The data directory shows that an earlier run has come so far.
-    pub(crate) fn end_replay(&mut self, recorded: u64) {
-        // A replica that begins at slot 0 executes the commands of all earlier programs.
-        if self.base > 0 {
-            self.executed_before = recorded;
-        }
-    }
-
-    pub(crate) fn has_joined(&self) -> bool {
-        self.has_joined
-    }
-
-    pub(crate) fn join(&mut self) {
-        self.has_joined = true;
-        if self.executed_before == u64::MAX {
-            self.executed_before = 0;
-        }
-    }
-
     /// The machine has another state, whose last command has this index.
     pub(crate) fn install(&mut self, term: Option<ProgramTerm>, last_command: u64) {
-        let provenance = term.as_ref().map_or(Provenance::Exact, |term| term.provenance);
+        let is_exact = term.as_ref().is_none_or(ProgramTerm::is_exact);
+        self.fidelity = if is_exact { Fidelity::Exact } else { Fidelity::Replayed };
         self.term = term;
-        self.base = self.position(last_command);
-        self.become_exact();
+        self.base = last_command;
+        self.gap = None;
+        self.tally = None;
+    }
 
-        // A rollback must not keep a state that only the answers have confirmed.
-        if provenance == Provenance::Compared && !self.has_reference_program() {
-            self.fidelity = Fidelity::CatchingUp;
-            self.push(self.base, None);
-        } else if provenance != Provenance::Exact {
-            self.fidelity = Fidelity::Replayed;
-            self.unchecked = 1;
+    /// A replica that [is dependent](Lineage::is_dependent) comes to a command.
+    pub(crate) fn meet_command(&mut self, occasion: Occasion, last_command: u64) {
+        if self.is_exact() {
+            self.leave(occasion, last_command);
+        } else if self.fidelity == Fidelity::Replayed && !self.may_replay() {
+            self.fidelity = Fidelity::Discarded;
         }
+        self.gap = Some(Gap { commands: self.gap().commands + 1, ..self.gap() });
     }
 
-    /// That state is from another replica.
-    pub(crate) fn note_fetched(&mut self) {
-        self.has_joined = true;
-        self.executed_before = 0;
+    fn leave(&mut self, occasion: Occasion, last_command: u64) {
+        self.base = self.base(last_command);
+        self.confirmed = last_command;
+        self.tally = Some(Tally::after(last_command));
+
+        let is_alone = !self.has_met_authority;
+        self.fidelity = match occasion {
+            Occasion::Stored => Fidelity::Discarded,
+            _ if is_alone && self.may_replay() => Fidelity::Replayed,
+            Occasion::Log if is_alone && self.was_closed => Fidelity::Tentative,
+            Occasion::Log if self.has_joined => Fidelity::Cached,
+            Occasion::Log | Occasion::Journal => Fidelity::Discarded,
+        };
     }
 
-    /// The state is the reference, or has been found equal to it.
-    pub(crate) fn become_exact(&mut self) {
-        self.fidelity = Fidelity::Exact;
-        self.unconfirmed.clear();
-        self.unrecorded.clear();
-        self.unchecked = 0;
-        self.ahead = None;
+    pub(crate) fn discard(&mut self) {
+        self.fidelity = Fidelity::Discarded;
     }
 
-    pub(crate) fn distrust(&mut self) {
-        if !injected(Bug::ReplayTrusted) {
-            self.fidelity = Fidelity::Replayed;
+    /// A copy can be had, so no replay is needed.
+    pub(crate) fn meet_authority(&mut self) {
+        self.has_met_authority = true;
+        if matches!(self.fidelity, Fidelity::Replayed | Fidelity::Tentative) {
+            self.discard();
         }
-    }
-}
-
-/// The records of the log.
-impl Lineage {
-    /// `hash` is that of a command's id and answer.
-    #[inline]
-    pub(crate) fn add_answer(&mut self, hash: u64) {
-        if let Some(term) = &mut self.term {
-            term.answers = term.answers.wrapping_add(hash);
-        }
-    }
-
-    /// A replica that [is dependent](Lineage::is_dependent) has executed a command.
-    pub(crate) fn note_command(&mut self, index: u64, id: CommandId) {
-        self.unchecked += 1;
-        if matches!(self.fidelity, Fidelity::Exact | Fidelity::Compared | Fidelity::CatchingUp) {
-            self.fidelity = self.standing_after(index);
-        }
-
-        if matches!(self.fidelity, Fidelity::Compared | Fidelity::CatchingUp) {
-            self.push(index, Some(id));
-        } else {
-            self.unrecorded.entry(id.incarnation).or_insert(id.number);
-        }
-    }
-
-    fn standing_after(&self, index: u64) -> Fidelity {
-        let is_uncheckable = !self.has_joined && !self.compares_answers();
-        let needs_copy = index <= self.executed_before || is_uncheckable;
-
-        if needs_copy && !injected(Bug::ReplayTrusted) || self.unconfirmed.len() >= MAX_UNCONFIRMED
-        {
-            Fidelity::Replayed
-        } else if self.has_joined && self.fidelity != Fidelity::CatchingUp {
-            Fidelity::Compared
-        } else {
-            Fidelity::CatchingUp
-        }
-    }
-
-    fn push(&mut self, position: u64, command: Option<CommandId>) {
-        self.unconfirmed.push_back(Step { position, answers: self.answers(), command });
     }
 
     pub(crate) fn note_verdict(&mut self, index: u64) {
         self.term.iter_mut().for_each(|term| term.marked = index);
     }
 
-    /// Whether this run has executed the command, and has shown nothing that depends on it.
-    pub(crate) fn has_withheld(&self, id: CommandId) -> bool {
-        self.unrecorded.get(&id.incarnation).is_some_and(|first| *first <= id.number)
-            || self.unconfirmed.iter().any(|step| step.command == Some(id))
-    }
+    /// Another program continues from the state that the reference program has now.
+    pub(crate) fn hand_over(&mut self, mut term: ProgramTerm, last_command: u64) {
+        // Nothing tells which program has answered the commands before the first term.
+        if self.term.is_none() && term.program != self.id && last_command > self.base {
+            self.fidelity = Fidelity::Replayed;
+        }
+        term.answers = self.term.as_ref().map_or(0, |earlier| earlier.answers);
+        self.term = Some(term);
 
-    /// The log has left out a command that this replica has executed.
-    pub(crate) fn spoil(&mut self, id: CommandId) {
-        if self.rank() != Rank::Differs {
-            self.fidelity = Fidelity::Spoiled(id);
+        if injected(Bug::CachePromoted) && self.reference() == Some(self.id) && self.has_joined {
+            self.fidelity = Fidelity::Exact;
         }
     }
 
-    /// The log has a takeover from the current term. `is_own`: this replica has proposed it, for the
-    /// state that it has. `last_command` is the index of the last executed command.
-    pub(crate) fn begin_term(&mut self, term: ProgramTerm, is_own: bool, last_command: u64) {
-        let is_first = self.term.is_none();
+    /// The state of the proposer becomes the reference. Without an `occasion`, that is this state.
+    pub(crate) fn adopt(&mut self, term: ProgramTerm, occasion: Option<Occasion>, last: u64) {
         let number = term.number;
-        self.term = Some(ProgramTerm { answers: self.answers(), ..term });
-
-        if is_own && !self.is_wrong() {
-            self.become_exact();
-        } else if is_first && (self.has_reference_program() || last_command <= self.base) {
-            // The reference program has executed all commands so far, as far as anybody can tell.
-        } else if is_first && !self.has_joined {
-            self.unchecked += 1;
-            self.distrust();
-        } else if matches!(self.fidelity, Fidelity::Exact | Fidelity::Compared) {
-            self.fidelity = Fidelity::Compared;
-            self.push(number, None);
-        } else if self.fidelity == Fidelity::CatchingUp {
-            self.push(number, None);
+        match occasion {
+            None => {
+                self.install(self.term.clone(), number);
+                self.fidelity = Fidelity::Exact;
+            }
+            Some(occasion) if self.is_exact() => self.leave(occasion, last),
+            Some(_) => {}
         }
+        if matches!(self.fidelity, Fidelity::Cached | Fidelity::Tentative) {
+            self.discard();
+        }
+        self.hand_over(term, 0);
     }
 }
 
-/// Attestations.
+/// The comparison of the answers.
 impl Lineage {
+    /// An authority hashes its answers only while a replica may ask for them.
+    pub(crate) fn keep_tally(&mut self, is_needed: bool, last_command: u64) {
+        if self.is_exact() {
+            let kept = self.tally.take().unwrap_or_else(|| Tally::after(last_command));
+            self.tally = is_needed.then_some(kept);
+        }
+    }
+
+    pub(crate) fn add_answer(&mut self, index: u64, id: CommandId, hash: u64) {
+        self.tally.iter_mut().for_each(|tally| tally.add(index, id, hash));
+        if let Some(term) = self.term.as_mut().filter(|term| term.hashes_answers) {
+            term.answers = term.answers.wrapping_add(hash);
+        }
+    }
+
+    /// Whether this run has met the command, and has shown nothing that depends on it.
+    pub(crate) fn has_withheld(&self, id: CommandId) -> bool {
+        let index = self.tally.as_ref().and_then(|tally| tally.index_of(id));
+        index.is_some_and(|index| index > self.confirmed)
+    }
+
     pub(crate) fn attestation(&self, last_command: u64) -> Attestation {
-        let position = self.position(last_command);
-        Attestation { term: self.term_number(), position, answers: self.answers() }
+        let answers = self.term.as_ref().map_or(0, |term| term.answers);
+        Attestation { term: self.term_number(), position: self.position(last_command), answers }
     }
 
-    /// The position to ask an authority for. A state that differs goes on asking: the next start
-    /// has to find an attestation that is not before its snapshot.
-    pub(crate) fn question(&self, last_command: u64) -> Option<u64> {
-        let position = self.position(last_command);
-        match self.fidelity {
-            _ if self.ahead.is_some() => None,
-            Fidelity::Compared | Fidelity::CatchingUp => Some(self.unconfirmed.front()?.position),
-            Fidelity::Differs(_) if self.reached?.position < position => Some(position),
-            _ => None,
+    pub(crate) fn question(&self, last_command: u64) -> Option<Query> {
+        let is_open = self.fidelity == Fidelity::Cached && self.confirmed < last_command;
+        is_open.then_some(Query::Answers { position: last_command, since: Some(self.confirmed) })
+    }
+
+    fn growth(&self, since: u64, position: u64) -> Option<u64> {
+        self.tally.as_ref()?.between(since, position)
+    }
+
+    /// The reply of an authority that has come to `position`.
+    pub(crate) fn reply(&self, position: u64, since: Option<u64>, last_command: u64) -> Reply {
+        match since {
+            Some(since) => Reply::Growth { position, since, sum: self.growth(since, position) },
+            None => Reply::Answers(self.attestation(last_command)),
         }
     }
 
-    pub(crate) fn reached(&self) -> Option<Attestation> {
-        self.reached
+    /// Takes a reply for a position that this replica has reached. `None` if it is outdated.
+    pub(crate) fn compare(&mut self, reply: &Reply) -> Option<Comparison> {
+        let term = self.term.as_ref().filter(|_| self.fidelity == Fidelity::Cached)?;
+        let (position, own, theirs) = match *reply {
+            Reply::Growth { position, since, sum } if since == self.confirmed => {
+                (position, self.growth(since, position), sum)
+            }
+            Reply::Answers(it) if it.term != term.number || it.position <= self.confirmed => {
+                return None;
+            }
+            Reply::Answers(it) if term.hashes_answers => {
+                let later = self.growth(it.position, u64::MAX);
+                (it.position, later.map(|sum| term.answers.wrapping_sub(sum)), Some(it.answers))
+            }
+            // Release 0.1.7 hashes no answers of this program.
+            Reply::Answers(it) => (it.position, Some(0), Some(0)),
+            _ => return None,
+        };
+
+        let Some((own, theirs)) = own.zip(theirs) else { return Some(Comparison::Impossible) };
+        if own != theirs {
+            return Some(Comparison::Different(position));
+        }
+        self.confirmed = position;
+        Some(Comparison::Equal(position))
     }
 
-    pub(crate) fn hear(&mut self, attestation: Attestation) {
-        if self.is_dependent() && attestation.term >= self.term_number() {
-            self.ahead.get_or_insert(attestation);
-        }
-    }
-
-    /// Compares the answers, if the record with this index has reached an attestation. Returns the
-    /// position up to which they are confirmed.
-    #[inline]
-    pub(crate) fn compare(&mut self, index: u64) -> Option<u64> {
-        let attestation = self.ahead.take_if(|ahead| ahead.position <= index)?;
-        let Attestation { term, position, answers } = attestation;
-        if term != self.term_number() || self.reached.is_some_and(|it| it.position > position) {
-            return None;
-        }
-        self.reached = Some(attestation);
-
-        let count = self.unconfirmed.partition_point(|step| step.position <= position);
-        let own = self.unconfirmed.get(count.checked_sub(1)?)?.answers;
-        if !matches!(self.fidelity, Fidelity::Compared | Fidelity::CatchingUp) {
-            return None;
-        }
-        if self.compares_answers() && own != answers {
-            // With the reference program, only the state can be at fault, and a copy repairs that.
-            let is_program_wrong = !self.has_reference_program();
-            self.fidelity =
-                if is_program_wrong { Fidelity::Differs(position) } else { Fidelity::Replayed };
-            return None;
-        }
-
-        let confirmed = self.unconfirmed.drain(..count).filter(|step| step.command.is_some());
-        self.unchecked = self.unchecked.saturating_sub(confirmed.count() as u64);
-        self.fidelity = Fidelity::Compared;
-        self.join();
-        Some(position)
-    }
-
-    /// Compares the answers so far with those that an earlier run has stored. `None`: they cannot be
-    /// compared, for example because a command has panicked only here.
-    pub(crate) fn matches(&mut self, stored: Attestation, last_command: u64) -> Option<bool> {
+    /// Whether a replay has had other answers than release 0.1.7 has stored.
+    pub(crate) fn contradicts(&self, stored: Attestation, last_command: u64) -> bool {
         let own = self.attestation(last_command);
-        if (own.term, own.position) != (stored.term, stored.position) || !self.hashes_answers() {
-            return None;
-        }
-
-        if own == stored {
-            self.unchecked = 0;
-        }
-        Some(own == stored)
+        let is_summed = self.term.as_ref().is_some_and(|term| term.hashes_answers);
+        let is_comparable = is_summed && (own.term, own.position) == (stored.term, stored.position);
+        self.fidelity == Fidelity::Replayed && is_comparable && own != stored
     }
 }

@@ -4,8 +4,9 @@
 //!
 //! ```text
 //!   progress 1 CHECKSUM
-//!   program ID                  the program of the last run; the lines after the next are about it
-//!   attested TERM INDEX SUM     the answers of the reference program, as far as this replica knew them
+//!   program ID                  the program of the last run; the lines after the next two are about it
+//!   attested TERM INDEX SUM     how far this replica has come as an authority; the sum is for 0.1.7
+//!   closed                      it has been no authority since it has stored its state at a stop
 //!   authorities RUN RUN..       the last runs that were authorities
 //!   starts COUNT                how many runs in a row have died young
 //!   inside INDEX                the command that is being executed, in a run after such a death
@@ -31,6 +32,7 @@ const MAX_DEATHS: u32 = 2;
 struct Content {
     program: Option<ProgramId>,
     attested: Option<Attestation>,
+    is_closed: bool,
     authorities: Vec<u64>,
     starts: u32,
     inside: Option<u64>,
@@ -59,7 +61,8 @@ impl ProgressFile {
         if content.program != Some(program) {
             // If this program is refused for its results, it must be after a power failure, too.
             let attested = content.attested.inspect(|_| note.sync());
-            content = Content { program: Some(program), attested, ..Content::default() };
+            let is_closed = content.is_closed;
+            content = Content { program: Some(program), attested, is_closed, ..Content::default() };
         }
         if let Some(index) = content.inside.take() {
             let earlier = content.deaths.filter(|(at, _)| *at == index).map_or(0, |(_, n)| n);
@@ -97,6 +100,19 @@ impl ProgressFile {
     pub(crate) fn attest(&mut self, attestation: Attestation) {
         if attestation.position >= self.content.attested.map_or(0, |known| known.position) {
             self.content.attested = Some(attestation);
+        }
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        self.content.is_closed
+    }
+
+    /// A power failure may lose this mark, but must not bring it back.
+    pub(crate) fn set_closed(&mut self, is_closed: bool) {
+        let was_closed = std::mem::replace(&mut self.content.is_closed, is_closed);
+        self.store();
+        if was_closed && !is_closed {
+            self.note.sync();
         }
     }
 
@@ -185,13 +201,14 @@ impl Content {
     fn parse(body: &[u8]) -> Option<Content> {
         let mut content = Content::default();
         for line in str::from_utf8(body).ok()?.lines() {
-            let (name, rest) = line.split_once(' ').unwrap_or_default();
+            let (name, rest) = line.split_once(' ').unwrap_or((line, ""));
             let numbers = Vec::<u64>::from_iter(rest.split(' ').flat_map(str::parse));
             match (name, &numbers[..]) {
                 ("program", _) => content.program = rest.parse().ok(),
                 ("attested", &[term, position, answers]) => {
                     content.attested = Some(Attestation { term, position, answers })
                 }
+                ("closed", _) => content.is_closed = true,
                 ("authorities", _) => content.authorities = numbers,
                 ("starts", &[count]) => content.starts = count.try_into().ok()?,
                 ("inside", &[index]) => content.inside = Some(index),
@@ -210,6 +227,9 @@ impl fmt::Display for Content {
         self.program.iter().try_for_each(|program| writeln!(f, "program {program}"))?;
         if let Some(Attestation { term, position, answers }) = self.attested {
             writeln!(f, "attested {term} {position} {answers}")?;
+        }
+        if self.is_closed {
+            writeln!(f, "closed")?;
         }
 
         let runs = String::from_iter(self.authorities.iter().map(|run| format!(" {run}")));
@@ -230,6 +250,7 @@ mod tests {
         let content = Content {
             program: Some(ProgramId(MAX)),
             attested: Some(Attestation { term: MAX, position: MAX, answers: MAX }),
+            is_closed: true,
             authorities: vec![MAX; MAX_AUTHORITIES],
             starts: u32::MAX,
             inside: Some(MAX),

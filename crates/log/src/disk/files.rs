@@ -5,7 +5,7 @@
 //! | `snapshot.7` | the state at the start of journal 7 |
 //! | `journal.7`, `journal.8` .. | votes and decisions. A journal gets its name after its first write is durable |
 //! | `journals.2-9` | empty. Says that the journals before 9 were begun, and that those from 2 on end in filler |
-//! | `new.7`, `next.3` | a snapshot and a journal that are not ready |
+//! | `new.7`, `next.3` | a snapshot, and a journal or a copy of the state, that are not ready |
 //! | `spare.2` | a large obsolete journal, kept for reuse: deleting a large file stalls the file system |
 //! | `backlog.700` | slots for a replica that takes the state of this one. A start removes them |
 //! | `reserve` | space that is given up when the disk is full |
@@ -14,8 +14,8 @@
 //! | `unfinished` | the [command](crate::activity::Unfinished) at which the replica hangs or has failed |
 //! | `aborted` | the commands whose panics have aborted the replica |
 //! | `founding` | the state with which a typed log has begun |
-//! | `stopped`, `stopped.state` | a state in memory at the last orderly stop, until a snapshot has it |
-//! | `progress` | how far the last run has come, and the hash of the answers so far |
+//! | `stopped`, `stopped.state` | a state in memory when it was last idle or closed, until a snapshot has it |
+//! | `progress` | how far the last run has come, and whether it was closed |
 //! | `log-clock` | the [time of the log](crate::note::clock) at a moment of this boot |
 //! | `digest` | from release 0.1.6: the digest of a typed state, which a replay has to reproduce |
 //! | `restoring` | empty. Says that a restore has not finished |

@@ -1,6 +1,7 @@
 //! When a snapshot replaces the journals, and the background job that writes it.
 
 use super::Disk;
+use super::copies::StateCopy;
 use super::files::is_full;
 use super::replay_time::ReplayTime;
 use super::sizes::{JOURNAL_BYTES, SWITCH_BYTES};
@@ -38,7 +39,10 @@ pub(super) struct Snapshots {
     /// The journals are to be replaced whatever their length, as those of earlier incarnations are.
     pub(super) is_due: bool,
     pub(super) replay_time: ReplayTime,
-    pub(super) replacement: Replacement,
+    /// The state of another replica, which is to become the next one.
+    pub(super) copy: Option<StateCopy>,
+    /// The own state is not that of the reference program.
+    pub(super) takes_only_copies: bool,
     /// None is to be started now, if it can wait.
     pub(super) is_postponed: bool,
     /// None may be started now.
@@ -56,15 +60,6 @@ pub(super) struct Snapshots {
     pub(super) job_slot: u64,
     pub(super) slot: Option<u64>,
     pub(super) requested_slot: Option<u64>,
-}
-
-/// How far the disk is with a state that has replaced one with the same slots.
-#[derive(Clone, Copy, PartialEq, Eq, Default)]
-pub(super) enum Replacement {
-    #[default]
-    None,
-    Unwritten,
-    Writing,
 }
 
 impl Snapshots {
@@ -117,33 +112,23 @@ impl Disk {
         Some(SpareSpace { bytes, allows_postponement: free > needed + limit })
     }
 
-    /// Writes a snapshot soon, unless snapshots are postponed.
-    pub(crate) fn renew_snapshot(&mut self) {
-        self.snapshots.is_due = true;
-    }
-
-    /// The state was replaced, and the journals would give the earlier one.
-    pub(crate) fn note_replacement(&mut self) {
-        self.snapshots.replacement = Replacement::Unwritten;
-    }
-
-    pub(crate) fn awaits_replacement(&self) -> bool {
-        self.snapshots.replacement != Replacement::None
-    }
-
     /// Each turn asks this.
     #[inline]
     pub(super) fn needs_snapshot(&self) -> bool {
+        self.wants_snapshot() && self.snapshots.may_start()
+    }
+
+    #[inline]
+    pub(super) fn wants_snapshot(&self) -> bool {
         let Snapshots { is_due, is_postponed, requested_slot, slot, .. } = &self.snapshots;
         let used = self.journal_bytes();
         let is_short = self.scarcity.is_none() && used < self.files.env.scaled(MIN_JOURNAL_LIMIT);
 
-        let is_wanted = !is_short && self.exceeds_limit(used)
+        !is_short && self.exceeds_limit(used)
             || *is_due && !*is_postponed
             || self.snapshots.has_gap()
-            || self.snapshots.replacement == Replacement::Unwritten
-            || requested_slot > slot;
-        is_wanted && self.snapshots.may_start()
+            || self.snapshots.copy.is_some()
+            || requested_slot > slot
     }
 
     fn exceeds_limit(&self, used: u64) -> bool {
@@ -157,28 +142,29 @@ impl Disk {
     /// Writes a snapshot of the present state, which belongs to the journal that has just begun.
     pub(super) fn start_snapshot<S: InnerMachine>(&mut self, replica: &mut Replica<S>) {
         self.snapshots.fault = FaultCell::default();
-        if self.awaits_replacement() {
-            self.snapshots.replacement = Replacement::Writing;
-        }
         self.snapshots.replay_time.reset(replica.activity().command_ticks());
         let fault = self.snapshots.fault.clone();
-        let state = replica.checkpoint_writer(&fault);
+        let copy = self.snapshots.copy.take();
+        let slot = copy.as_ref().map_or(replica.applied(), |copy| copy.slot);
+        self.snapshots.gap_end = self.snapshots.gap_end.min(Some(slot));
+        let state = copy.ok_or_else(|| replica.checkpoint_writer(&fault));
         let owner = self.owner;
         let files = self.files.clone();
         let (number, keeps_spares) = (self.filled.end - 1, self.scarcity.is_none());
-        (self.older_bytes, self.snapshots.is_due, self.snapshots.job_slot) =
-            (0, false, replica.applied());
+        (self.older_bytes, self.snapshots.is_due, self.snapshots.job_slot) = (0, false, slot);
         self.snapshots.job = Some(self.files.env.spawn(move || {
             let [new, path] = ["new", "snapshot"].map(|name| files.path(name, number));
-            let written = files.open(&new, Mode::Create).and_then(|mut file| {
-                let length = write_snapshot_file(
-                    &owner,
-                    &|take| state(take) || injected(Bug::WriteUnchecked),
-                    |part| files.write_slowly(&mut *file, part),
-                )?;
-                file.sync_all().map(|()| length)
-            });
-            drop(state);
+            let written = match state {
+                Ok(copy) => files.env.files.rename(&copy.path, &new).map(|()| Some(copy.length)),
+                Err(state) => files.open(&new, Mode::Create).and_then(|mut file| {
+                    let length = write_snapshot_file(
+                        &owner,
+                        &|take| state(take) || injected(Bug::WriteUnchecked),
+                        |part| files.write_slowly(&mut *file, part),
+                    )?;
+                    file.sync_all().map(|()| length)
+                }),
+            };
             let Ok(Some(length)) = written else {
                 files.discard(&new);
                 return match written {
@@ -204,10 +190,6 @@ impl Disk {
         replica: &mut Replica<S>,
     ) -> io::Result<()> {
         self.snapshots.uses_reserve = false;
-        // If it has failed, the next start fetches the state again.
-        if self.snapshots.replacement == Replacement::Writing {
-            self.snapshots.replacement = Replacement::None;
-        }
         match job.join() {
             Ok(Ok(Some(length))) => {
                 (self.snapshots.bytes, self.snapshots.is_missing) = (length, false);

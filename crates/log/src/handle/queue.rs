@@ -487,7 +487,8 @@ impl<S: Replicated> Embedding<S> {
 fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
     requests.was_ready |= health.is_ready;
     let is_in_service = health.is_serving && health.dispute.is_none();
-    requests.retained.note_turn(|| requests.clock.monotonic_time(), is_in_service);
+    let has_ids = requests.counters.ids > 0;
+    requests.retained.note_turn(|| requests.clock.monotonic_time(), has_ids, is_in_service);
     requests.catch_up = match requests.catch_up {
         CatchUp::Level | CatchUp::Passed | CatchUp::Done if !health.is_serving => CatchUp::Unknown,
         CatchUp::Passed => CatchUp::Done,

@@ -44,7 +44,9 @@ impl Status {
                 of.health.hang.is_some(),
             )
         };
-        let role = |replica: &Progress| (replica.identity, replica.role);
+        let role = |replica: &Progress| {
+            (replica.identity, replica.role, replica.program.map(|it| (it.id, it.reference)))
+        };
         let [own, others] = [self, other].map(|status| &status.health.replicas);
         facts(self) == facts(other)
             && (Arc::ptr_eq(own, others) || own.iter().map(role).eq(others.iter().map(role)))

@@ -10,6 +10,57 @@ use std::io;
 /// How many bytes of a snapshot are in one entry.
 const CHUNK: usize = 1 << 20;
 
+type Sink<'a> = dyn FnMut(&[u8]) -> io::Result<()> + 'a;
+
+/// Turns the pieces of a state into the bytes of its file.
+pub(crate) struct SnapshotFile {
+    log: storage::Log,
+    /// It is empty once it is written.
+    head: Vec<u8>,
+    part: Vec<u8>,
+    parts: u64,
+    length: u64,
+}
+
+impl SnapshotFile {
+    pub(crate) fn new(owner: &Owner) -> SnapshotFile {
+        let (head, log) = storage::create(owner);
+        SnapshotFile { log, head, part: vec![], parts: 0, length: 0 }
+    }
+
+    pub(crate) fn put(&mut self, mut bytes: &[u8], write: &mut Sink<'_>) -> io::Result<()> {
+        if !self.head.is_empty() {
+            write(&std::mem::take(&mut self.head))?;
+        }
+        self.length += bytes.len() as u64;
+        while self.part.len() + bytes.len() >= CHUNK {
+            let (first, more) = bytes.split_at(CHUNK - self.part.len());
+            self.part.extend_from_slice(first);
+            self.write_part(write)?;
+            bytes = more;
+        }
+        self.part.extend_from_slice(bytes);
+        Ok(())
+    }
+
+    fn write_part(&mut self, write: &mut Sink<'_>) -> io::Result<()> {
+        self.log.put_parts(self.parts, None, &[&self.part]);
+        self.parts += 1;
+        self.part.clear();
+        write(&self.log.seal().expect("there is an entry"))
+    }
+
+    /// Returns the length of the state.
+    pub(crate) fn finish(mut self, write: &mut Sink<'_>) -> io::Result<u64> {
+        self.put(&[], write)?;
+        if !self.part.is_empty() {
+            self.write_part(write)?;
+        }
+        self.log.put_parts(MARK, Some(self.length), &[&[]]);
+        write(&self.log.seal().expect("there is an entry")).map(|()| self.length)
+    }
+}
+
 /// Writes a state that comes in pieces. Returns its length; `None` if the state machine has not
 /// written all of it.
 pub(crate) fn write_snapshot_file(
@@ -17,32 +68,16 @@ pub(crate) fn write_snapshot_file(
     state: &dyn Fn(&mut TakePiece<'_>) -> bool,
     mut write: impl FnMut(&[u8]) -> io::Result<()>,
 ) -> io::Result<Option<u64>> {
-    let (head, mut log) = storage::create(owner);
-    let (mut parts, mut length, mut part, mut written) = (0, 0, vec![], write(&head));
-    let mut put = |k: u64, round: Option<u64>, bytes: &[u8]| {
-        log.put_parts(k, round, &[bytes]);
-        write(&log.seal().expect("there is an entry"))
-    };
-    let is_whole = state(&mut |mut bytes| {
-        length += bytes.len() as u64;
-        while written.is_ok() && part.len() + bytes.len() >= CHUNK {
-            let (first, more) = bytes.split_at(CHUNK - part.len());
-            part.extend_from_slice(first);
-            written = put(parts, None, &part);
-            (parts, bytes) = (parts + 1, more);
-            part.clear();
+    let mut file = SnapshotFile::new(owner);
+    let mut written = file.put(&[], &mut write);
+    let is_whole = state(&mut |bytes| {
+        if written.is_ok() {
+            written = file.put(bytes, &mut write);
         }
-        part.extend_from_slice(bytes);
         written.is_ok()
     });
     written?;
-    if !is_whole {
-        return Ok(None);
-    }
-    if !part.is_empty() {
-        put(parts, None, &part)?;
-    }
-    put(MARK, Some(length), &[]).map(|()| Some(length))
+    is_whole.then(|| file.finish(&mut write)).transpose()
 }
 
 /// Reads a snapshot one part at a time, and returns its length. If it is refused, the parts that

@@ -103,8 +103,10 @@ pub trait InnerMachine {
     }
     /// The following commands are of this slot, or the following snapshot precedes it.
     fn enter_slot(&mut self, _slot: u64) {}
-    /// The commands of that slot are complete.
-    fn leave_slot(&mut self) {}
+    /// The commands of that slot are complete. Returns whether it may have had a takeover.
+    fn leave_slot(&mut self) -> bool {
+        false
+    }
     /// Works off the calls that it has deferred. `Some`: it has met a fault in this slot.
     fn run_deferred(&mut self, _step: TurnStep) -> Option<u64> {
         None

@@ -1,56 +1,66 @@
 //! What replicas tell each other about their programs. A heartbeat has the line
 //!
 //! ```text
-//!   program ID TERM RANK ORIGIN        for example: program 00c0ffee00c0ffee 4097 compared pending
+//!   program ID TERM RANK - REFERENCE BASE DIFFERENCES FLAGS
 //! ```
 //!
-//! and only replicas that send it get a [`Query`]. The rules are in `deployment/lineage.rs`.
+//! Release 0.1.7 ends it before `REFERENCE`. The rules are in `deployment/lineage.rs`.
 
+use super::{FaultCell, SnapshotReader, SnapshotWriter};
 use crate::obstacle::Obstacle;
-use crate::program_id::ProgramId;
+use crate::program_id::{ProgramId, ProgramStatus};
+use heardof_net::ClientId;
 use std::fmt;
 
-/// How much is known about the state of a replica, the least first.
+/// What the state of a replica is good for, the least first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Rank {
-    /// Its program has given other answers than the reference program.
-    Differs,
-    Unchecked,
-    /// Another program has executed commands in it, with the same answers.
+    /// At most for its own reads.
+    Cache,
+    /// It may become the reference as a last resort.
+    Replayed,
+    /// The same, and a member of 0.1.7 has confirmed its answers.
     Compared,
-    /// It is the state of the reference program, but this replica has another program.
+    /// The replica also keeps the state with which this term has begun.
+    Predecessor,
+    /// It is that of the reference program, but this replica has another program.
     Exact,
     /// It is exact, and this replica has the reference program.
     Authority,
 }
 
-const RANKS: [(Rank, &str); 5] = [
-    (Rank::Differs, "differs"),
-    (Rank::Unchecked, "unchecked"),
+const RANKS: [(Rank, &str); 6] = [
+    (Rank::Cache, "cache"),
+    (Rank::Replayed, "unchecked"),
     (Rank::Compared, "compared"),
+    (Rank::Predecessor, "predecessor"),
     (Rank::Exact, "exact"),
     (Rank::Authority, "authority"),
 ];
 
-/// The digest of the state that a replica had when the term began.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) enum Origin {
-    #[default]
-    Unknown,
-    Pending,
-    Digest(u64),
-}
-
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ProgramReport {
-    pub(crate) id: ProgramId,
+    pub(crate) status: ProgramStatus,
     /// The index of the last takeover; 0 before the first.
     pub(crate) term: u64,
     pub(crate) rank: Rank,
-    pub(crate) origin: Origin,
+    /// `None` from release 0.1.7.
+    pub(crate) details: Option<Details>,
 }
 
-/// The hash of all answers of the reference program, up to the record with the index `position`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Details {
+    /// The index of the last command in its last exact state.
+    pub(crate) base: u64,
+    /// This run has read a current state of the reference program.
+    pub(crate) has_joined: bool,
+    /// Its disk has the state with which the term has begun.
+    pub(crate) is_stored: bool,
+    /// It has answered nothing since an orderly stop, at which it has stored its state.
+    pub(crate) was_closed: bool,
+}
+
+/// The sum of the hashes of all answers, as release 0.1.7 has it at the index `position`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Attestation {
     pub(crate) term: u64,
@@ -58,36 +68,69 @@ pub struct Attestation {
     pub(crate) answers: u64,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Query<'a> {
-    /// For an authority, which replies when it has come so far.
-    Answers { position: u64 },
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Query {
+    /// Propose this command. `is_first`: no earlier one of the sender is open.
+    Pass { ticket: u64, is_first: bool, is_tagged: bool, command: Vec<u8> },
     /// Can your program decode this command?
-    Trial { number: u64, command: &'a [u8] },
+    Trial { ticket: u64, command: Vec<u8> },
+    /// What have you answered up to this index? Release 0.1.7 knows no `since`.
+    Answers { position: u64, since: Option<u64> },
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reply<'a> {
-    Answers(Attestation),
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Reply {
+    /// The answer or the error of a command, from a state with this index.
+    Outcome {
+        ticket: u64,
+        index: u64,
+        outcome: Vec<u8>,
+    },
+    /// Neither this command nor a later one is proposed. After `is_final`, none ever is.
+    Declined {
+        ticket: u64,
+        is_final: bool,
+    },
     /// `refusal` is empty if it can.
     Trial {
-        number: u64,
-        refusal: &'a [u8],
+        ticket: u64,
+        refusal: Vec<u8>,
     },
+    /// The sum of the hashes of the answers between two indices, if the sender has it.
+    Growth {
+        position: u64,
+        since: u64,
+        sum: Option<u64>,
+    },
+    Answers(Attestation),
+}
+
+/// What comes from the network. A member is named by its process id.
+pub enum Notice {
+    Query(ClientId, Query),
+    Reply(usize, Reply),
+    CallerGone(ClientId),
+    LinkLost(usize),
+    /// All connections have ended with their epoch.
+    Reset,
+}
+
+pub enum Letter {
+    Query(usize, Query),
+    Reply(ClientId, Reply),
 }
 
 /// Another member that answers heartbeats.
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Peer {
     pub(crate) who: usize,
-    pub(crate) name: String,
     pub(crate) report: ProgramReport,
 }
 
 /// What the server knows.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct ProgramSurvey<'a> {
-    pub(crate) peers: &'a [Peer],
+#[derive(Clone, Debug, Default)]
+pub struct ProgramSurvey {
+    pub(crate) peers: Vec<Peer>,
     pub(crate) members: usize,
     /// The process id of this replica.
     pub(crate) me: usize,
@@ -95,63 +138,69 @@ pub struct ProgramSurvey<'a> {
     /// Its commands reach a majority.
     pub(crate) is_serving: bool,
     pub(crate) is_ready: bool,
+    /// A member or a learner with another program has called.
+    pub(crate) has_strangers: bool,
     /// How many slots the last durable snapshot of this run has.
     pub(crate) stored_slots: u64,
+    /// The disk is about to get another one.
+    pub(crate) is_storing: bool,
     pub(crate) lacks_space: bool,
 }
 
+/// The state with which a term begins, as the earlier program has frozen it.
+#[derive(Clone)]
+pub(crate) struct Bequest {
+    /// The first slot that is not applied in it, and the head of its snapshot.
+    pub(crate) slot: u64,
+    pub(crate) head: Vec<u8>,
+    pub(crate) state: SnapshotWriter,
+    pub(crate) fault: FaultCell,
+}
+
 /// What the machine asks of the server.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Default)]
 pub struct Needs {
-    /// The members from which a copy of the state is to replace the own one.
+    /// The members that have a state of the reference program.
     pub(crate) sources: Vec<usize>,
+    /// A copy is to replace the own state.
+    pub(crate) lacks_state: bool,
+    /// The own state must not be sent or stored, so the disk takes copies.
+    pub(crate) is_dependent: bool,
+    /// A snapshot should wait, because the earlier program may not read it.
+    pub(crate) keeps_journals: bool,
+    pub(crate) bequest: Option<Bequest>,
     pub(crate) obstacle: Option<Obstacle>,
-    /// A snapshot should wait until more is known about the state.
-    pub(crate) is_undecided: bool,
-    /// A snapshot would end the way back to the earlier program.
-    pub(crate) has_way_back: bool,
-    /// The state has become exact, which the next start should find.
-    pub(crate) wants_snapshot: bool,
-    /// It may have queries in any turn.
-    pub(crate) has_queries: bool,
+    /// It may have letters in any turn.
+    pub(crate) has_letters: bool,
     /// It has something new to submit.
     pub(crate) has_requests: bool,
 }
 
 impl Needs {
-    /// Takes the result of a later review, and keeps the wishes that were not reported yet.
+    /// Takes the result of a later review, and keeps a wish that was not reported yet.
     pub(crate) fn follow(&mut self, later: Option<Needs>) {
         let Some(later) = later else { return };
-        *self = Needs {
-            wants_snapshot: self.wants_snapshot || later.wants_snapshot,
-            has_requests: self.has_requests || later.has_requests,
-            ..later
-        };
+        *self = Needs { has_requests: self.has_requests || later.has_requests, ..later };
     }
 
-    /// Each wish is reported once.
     pub(crate) fn report(&mut self) -> Needs {
-        Needs {
-            wants_snapshot: std::mem::take(&mut self.wants_snapshot),
-            has_requests: std::mem::take(&mut self.has_requests),
-            ..self.clone()
-        }
+        Needs { has_requests: std::mem::take(&mut self.has_requests), ..self.clone() }
     }
 }
 
 /// A typed state, as the server sees it.
 pub trait Deployment {
     /// Is called at least with each heartbeat.
-    fn review(&mut self, survey: &ProgramSurvey<'_>) -> Needs;
-    /// Passes on the queries that are due, each with the process id of its receiver.
-    fn ask(&mut self, send: &mut dyn FnMut(usize, Query<'_>));
-    /// `None` until it is an authority that has come so far.
-    fn attest(&self, position: u64) -> Option<Attestation>;
-    /// Why this program cannot decode the command.
-    fn try_command(&self, command: &[u8]) -> Option<String>;
-    fn hear(&mut self, reply: Reply<'_>);
+    fn review(&mut self, survey: ProgramSurvey) -> Needs;
+    fn hear(&mut self, notice: Notice);
+    /// Passes on the letters that are due.
+    fn send(&mut self, is_closing: bool, send: &mut dyn FnMut(Letter));
+    /// The slot with a takeover has ended. `head` is that of a snapshot, if the replica has one.
+    fn end_takeover(&mut self, head: Option<Vec<u8>>);
+    /// Takes a copy from before this slot in place of a cache. False if it cannot read it.
+    fn replace(&mut self, slot: u64, reader: Box<dyn SnapshotReader>) -> bool;
     fn may_have_wrong_state(&self) -> bool;
-    /// Whether a caller waits for a reply from another replica.
+    /// Whether a caller waits for another replica, or another replica for this one.
     fn has_waiting_callers(&self) -> bool;
 }
 
@@ -161,28 +210,40 @@ impl ProgramReport {
         self.rank == Rank::Authority && self.term >= term
     }
 
+    pub(crate) fn base(&self) -> u64 {
+        self.details.map_or(0, |details| details.base)
+    }
+
     /// Takes the words after `program`.
     pub(crate) fn parse(words: &[&str]) -> Option<ProgramReport> {
-        let [id, term, rank, origin, ..] = *words else { return None };
+        let [id, term, rank, _, ref more @ ..] = *words else { return None };
         let rank = RANKS.into_iter().find(|(_, name)| *name == rank);
-        let origin = match origin {
-            "pending" => Origin::Pending,
-            digest => digest.parse().map_or(Origin::Unknown, Origin::Digest),
+        let mut report = ProgramReport {
+            status: ProgramStatus { id: id.parse().ok()?, reference: None, differences: 0 },
+            term: term.parse().ok()?,
+            rank: rank.map_or(Rank::Cache, |(rank, _)| rank),
+            details: None,
         };
 
-        let rank = rank.map_or(Rank::Unchecked, |(rank, _)| rank);
-        Some(ProgramReport { id: id.parse().ok()?, term: term.parse().ok()?, rank, origin })
+        if let [reference, base, differences, flags, ..] = *more {
+            report.status.reference = reference.parse::<ProgramId>().ok();
+            report.status.differences = differences.parse().ok()?;
+            let [has_joined, is_stored, was_closed] = ['j', 's', 'c'].map(|it| flags.contains(it));
+            let base = base.parse().ok()?;
+            report.details = Some(Details { base, has_joined, is_stored, was_closed });
+        }
+        Some(report)
     }
 }
 
 impl fmt::Display for ProgramReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (_, rank) = RANKS[self.rank as usize];
-        write!(f, "program {} {} {rank} ", self.id, self.term)?;
-        match self.origin {
-            Origin::Unknown => f.write_str("-"),
-            Origin::Pending => f.write_str("pending"),
-            Origin::Digest(digest) => write!(f, "{digest}"),
-        }
+        let ProgramStatus { id, differences, .. } = self.status;
+        write!(f, "program {id} {} {} -", self.term, RANKS[self.rank as usize].1)?;
+        let Some(it) = self.details else { return Ok(()) };
+
+        let flags = [(it.has_joined, 'j'), (it.is_stored, 's'), (it.was_closed, 'c')];
+        let flags = String::from_iter(flags.map(|(is_set, flag)| if is_set { flag } else { '-' }));
+        write!(f, " {} {} {differences} {flags}", self.status.reference_name(), it.base)
     }
 }

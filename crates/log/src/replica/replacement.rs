@@ -11,17 +11,15 @@ use crate::machine::{InnerMachine, SnapshotReader};
 
 impl<S: InnerMachine> Replica<S> {
     /// Takes a state that was read, and what came before it. Returns false if the retained log does
-    /// not continue it; then nothing has changed.
+    /// not continue it, or the machine cannot read it; then nothing has changed.
     pub(crate) fn replace_state(&mut self, head: &[u8], reader: Box<dyn SnapshotReader>) -> bool {
         let Some((mut head, _)) = Head::read(head) else { return false };
         let Some(slots) = self.log_from(head.applied) else { return false };
         let batches = Vec::from_iter(slots.flat_map(Batch::from_bytes));
 
         batches.iter().for_each(|batch| self.preview_batch(batch));
-        self.machine.enter_slot(head.applied);
-        if !self.machine.adopt(reader) {
-            self.fail_machine(MachineStep::ReadSnapshot);
-            return true;
+        if !self.deployment().is_some_and(|machine| machine.replace(head.applied, reader)) {
+            return false;
         }
         self.machine.time(head.time);
 
@@ -63,6 +61,15 @@ impl<S: InnerMachine> Replica<S> {
             }
         }
         self.activity.unless_lent().inspect(|activity| activity.leave_slot());
-        self.machine.leave_slot();
+        if self.machine.leave_slot() {
+            self.deployment().into_iter().for_each(|machine| machine.end_takeover(None));
+        }
+    }
+
+    /// The program may change after the slot that was just applied.
+    #[cold]
+    pub(super) fn end_takeover(&mut self) {
+        let head = self.head();
+        self.deployment().into_iter().for_each(|machine| machine.end_takeover(Some(head.clone())));
     }
 }

@@ -56,6 +56,14 @@ impl AttemptClock {
         self.has_asked = false;
     }
 
+    /// The same while the log has had no request id, without reading a clock. No attempt is dated
+    /// later than this time, which precedes every execution of an id.
+    #[inline]
+    pub(crate) fn note_log_time(&mut self, time: u64) {
+        self.log_time = time;
+        self.next_expiry = time;
+    }
+
     /// Whether the log has been idle beyond the expiry of an id, so that the next attempt is to
     /// wait for a slot with the present time. It is true once.
     pub(crate) fn asks_for_slot(&mut self) -> bool {

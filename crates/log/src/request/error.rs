@@ -168,6 +168,41 @@ impl RequestError {
         }
     }
 
+    /// An encoded answer or an error, for the replica that has passed the command on: its bytes or its
+    /// text, and then its kind.
+    pub(crate) fn encode(outcome: Result<Vec<u8>, RequestError>) -> Vec<u8> {
+        let (mut bytes, kind) = match outcome {
+            Ok(answer) => (answer, 0),
+            Err(RequestError::NotExecuted(Error::Panicked(message))) => (message.into(), 1),
+            Err(RequestError::NotExecuted(Error::Refused(it))) => {
+                (it.reason.as_bytes().into(), 2 + u8::from(it.is_transient))
+            }
+            Err(RequestError::TooManyIds) => (vec![], 4),
+            Err(RequestError::IdReused) => (vec![], 5),
+            Err(RequestError::TooOld) => (vec![], 6),
+            Err(RequestError::AnswerLost) => (vec![], 7),
+            Err(_) => (vec![], 8),
+        };
+        bytes.push(kind);
+        bytes
+    }
+
+    pub(crate) fn decode(outcome: &[u8]) -> Result<&[u8], RequestError> {
+        let (kind, bytes) = outcome.split_last().ok_or(RequestError::Unknown)?;
+        let text = || String::from_utf8_lossy(bytes).into_owned();
+        Err(match kind {
+            0 => return Ok(bytes),
+            1 => Error::Panicked(text()).into(),
+            2 => Error::Refused(text().into()).into(),
+            3 => Error::refused_for_now(text()).into(),
+            4 => RequestError::TooManyIds,
+            5 => RequestError::IdReused,
+            6 => RequestError::TooOld,
+            7 => RequestError::AnswerLost,
+            _ => RequestError::Unknown,
+        })
+    }
+
     /// For a command without an id and a deadline.
     pub(crate) fn into_plain(self) -> Error {
         if let RequestError::NotExecuted(error) = self { error } else { Error::Unknown }

@@ -123,6 +123,8 @@ pub(crate) struct Questions {
     awaiting_commit: Vec<Question>,
     /// The state has not [admitted](Admits) these. The next sweep asks them again.
     postponed: Vec<Question>,
+    /// These wait for a state with this index in place of a cache.
+    parked: BTreeMap<u64, u64>,
     next_number: u64,
     ended: Option<Ended>,
 }
@@ -136,6 +138,7 @@ impl Questions {
             stale: VecDeque::new(),
             awaiting_commit: vec![],
             postponed: vec![],
+            parked: BTreeMap::new(),
             next_number: 1,
             ended: None,
         }
@@ -181,9 +184,26 @@ impl Questions {
     pub(crate) fn ask_again(&mut self) {
         self.unasked.clear();
         self.stale.clear();
+        self.parked.clear();
         for question in std::mem::take(&mut self.open).into_values() {
             self.put(question);
         }
+    }
+
+    pub(crate) fn park(&mut self, number: u64, index: u64) {
+        self.parked.insert(number, index);
+    }
+
+    /// Returns the parked questions that a state with this index answers, and asks the others again.
+    pub(crate) fn unpark(&mut self, index: u64) -> Vec<Question> {
+        let mut answerable = vec![];
+        for (number, needed) in std::mem::take(&mut self.parked) {
+            match self.take(number) {
+                Some(question) if needed <= index => answerable.push(question),
+                question => question.into_iter().for_each(|question| self.put(question)),
+            }
+        }
+        answerable
     }
 
     pub(crate) fn has_caller(&self, number: u64) -> bool {
@@ -235,6 +255,7 @@ impl Questions {
         self.open.retain(|_, question| is_kept(question, &mut self.ended));
         self.awaiting_commit.retain(|question| is_kept(question, &mut self.ended));
         self.unasked.retain(|number| self.open.contains_key(number));
+        self.parked.retain(|number, _| self.open.contains_key(number));
     }
 
     /// Answers all with this error.

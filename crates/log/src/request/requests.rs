@@ -2,8 +2,11 @@
 //! state machine answers, the queue submits.
 
 mod holding;
+mod relay;
 #[cfg(test)]
 mod tests;
+
+pub(crate) use relay::Route;
 
 use super::Reply;
 use super::answering::Answering;
@@ -14,8 +17,7 @@ use super::request_id::{Attempt, Tag};
 use super::retained::Retained;
 use super::version::ProposedVersion;
 use crate::deployment::gate::Gate;
-use crate::deployment::panics::{Doubts, Facts, Undecidable, Verdict};
-use crate::deployment::vetting::{Ruling, Vetting};
+use crate::deployment::panics::{Delivery, Doubts, Facts, Undecidable, Verdict};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::FaultCell;
 use crate::meters::Meters;
@@ -25,12 +27,16 @@ use crate::state::fault::StateFault;
 use crate::state::group;
 use crate::strings::Strings;
 use crate::{Error, Health, RequestError, Role};
+use relay::Relay;
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// The memory that a request takes besides its command, roughly.
 pub(crate) const REQUEST_BYTES: usize = 128;
 /// How often requests that were given up are looked for, in milliseconds.
 const SWEEP_INTERVAL: u64 = 200;
+/// More open inquiries than this only make a cache repeat itself.
+const MAX_DOUBTED: usize = 4096;
 
 /// Whether this replica has caught up since it last lacked a majority. One that is far behind would
 /// date a fresh attempt far back, and get it refused.
@@ -99,7 +105,15 @@ pub(crate) struct Requests<A> {
     pub(crate) answers: u64,
     pub(crate) doubts: Doubts,
     gate: Gate,
-    pub(crate) vetting: Vetting,
+    relay: Relay<A>,
+    /// Commands do not go straight into the log.
+    is_diverted: bool,
+    /// The outcomes of passed commands, each with the index that this replica has to reach.
+    arrived: VecDeque<(u64, Delivery)>,
+    /// The last commands on which this run has spoken as a cache.
+    doubted: VecDeque<CommandId>,
+    /// This run has had an attempt with a request id.
+    pub(crate) has_attempts: bool,
     /// The replica has been ready, so an earlier run has not seen the commands that follow.
     pub(crate) was_ready: bool,
     /// That of the machine.
@@ -117,6 +131,11 @@ pub(crate) struct Requests<A> {
     /// The real ones are [in another thread](crate::apply::machine::Lender), and these only hold
     /// their place.
     pub(crate) are_lent: bool,
+}
+
+/// The command in the bytes of a proposal.
+pub(crate) fn without_tag(bytes: &[u8], is_tagged: bool) -> &[u8] {
+    is_tagged.then(|| Tag::read(bytes)).flatten().map_or(bytes, |(_, command)| command)
 }
 
 impl<A: Send + 'static> Requests<A> {
@@ -142,7 +161,11 @@ impl<A: Send + 'static> Requests<A> {
             answers: 0,
             doubts: Doubts::default(),
             gate: Gate::default(),
-            vetting: Vetting::default(),
+            relay: Relay::new(incarnation),
+            is_diverted: false,
+            arrived: VecDeque::new(),
+            doubted: VecDeque::new(),
+            has_attempts: false,
             was_ready: false,
             fault: FaultCell::default(),
             counters: Counters::default(),
@@ -163,6 +186,11 @@ impl<A: Send + 'static> Requests<A> {
         self.held.total_length()
             + self.parts.total_length()
             + REQUEST_BYTES * (self.held.len() + self.parts.len() + self.questions.len())
+            + if self.is_diverted {
+                self.relay.bytes() + REQUEST_BYTES * self.relay.len()
+            } else {
+                0
+            }
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
@@ -181,6 +209,23 @@ impl<A: Send + 'static> Requests<A> {
 
     fn put_verdict(&mut self, verdict: Verdict, command: CommandId) {
         self.put_record(RecordKind::Verdict, 0, &verdict.to_bytes(command), None, true);
+    }
+
+    /// Says once that a cache has shown nothing of the command.
+    pub(crate) fn put_doubt(&mut self, command: CommandId) {
+        if !self.doubted.contains(&command) {
+            self.doubted.truncate(MAX_DOUBTED);
+            self.doubted.push_front(command);
+            self.put_verdict(Verdict::Doubt, command);
+        }
+    }
+
+    /// Takes a command that another replica has passed on.
+    pub(crate) fn put_guest(&mut self, command: &[u8], proposal: Proposal<A>) {
+        match &self.refusal {
+            Some(why) => proposal.reply.fail(why.clone()),
+            None => self.put_command(command, proposal),
+        }
     }
 
     /// Proposes what this run has to say about the commands that have panicked.
@@ -257,7 +302,7 @@ impl<A: Send + 'static> Requests<A> {
     /// The version of the next command, unless that has to wait.
     #[inline]
     fn unheld_version(&self) -> Option<u16> {
-        self.version.current().filter(|_| self.held.len() == 0 && !self.holds_commands())
+        self.version.current().filter(|_| self.held.len() == 0 && !self.is_diverted)
     }
 
     fn put_command(&mut self, command: &[u8], proposal: Proposal<A>) {
@@ -290,14 +335,14 @@ impl<A: Send + 'static> Requests<A> {
 
     fn release_held(&mut self, is_ready: bool) {
         let Some(version) = self.version.current() else { return };
-        if self.gate.holds_commands() {
+        if *self.route() == Route::Hold {
             return;
         }
 
         // The group that the commands of this call form. Those of later records stay cancellable.
         let mut group = (!self.has_commands()).then_some(group::Size::EMPTY);
 
-        while let Some((command, Proposal { reply, kind, required })) = self.held.get(0) {
+        while let Some((command, Proposal { reply, kind, .. })) = self.held.get(0) {
             let claim = reply.claim();
             let is_withdrawn = claim.is_some_and(|claim| claim.is_withdrawn());
             if !is_withdrawn {
@@ -307,27 +352,12 @@ impl<A: Send + 'static> Requests<A> {
                 }
             }
             let is_attempt = !is_withdrawn && *kind == RecordKind::Tagged;
+            self.has_attempts |= is_attempt;
             if is_attempt && (self.catch_up != CatchUp::Done || self.clock.asks_for_slot()) {
                 if matches!(self.catch_up, CatchUp::Unknown | CatchUp::Level | CatchUp::Done) {
                     self.catch_up = CatchUp::Needed;
                 }
                 return;
-            }
-
-            if self.vetting.is_needed() && !is_withdrawn && *required <= version {
-                let tagged = Tag::read(command).filter(|_| *kind == RecordKind::Tagged);
-                match self.vetting.judge(tagged.map_or(command, |(_, command)| command)) {
-                    Ruling::Admit => {}
-                    Ruling::Wait => return,
-                    Ruling::Refuse(why) => {
-                        let refused = self.held.pop_front_if(|_| true);
-                        refused
-                            .expect("it was just looked at")
-                            .reply
-                            .reject(Error::refused_for_now(why), &self.meters);
-                        continue;
-                    }
-                }
             }
 
             let command = claim
@@ -338,6 +368,9 @@ impl<A: Send + 'static> Requests<A> {
                 });
             let proposal = self.held.pop_front_if(|_| true).expect("it was just looked at");
             match command {
+                Some(bytes) if self.is_diverted && proposal.required <= version => {
+                    self.relay.push(relay::Command { bytes, version, proposal })
+                }
                 Some(command) => self.put_parts(&command, version, proposal),
                 None => proposal.reply.reject(RequestError::Cancelled, &self.meters),
             }
@@ -366,8 +399,10 @@ impl<A: Send + 'static> Requests<A> {
     /// executed, and another one is useful only within the lifetime of the id.
     pub(crate) fn late(&self, number: u64, lifetime: u64) -> RequestError {
         let part = self.parts.get(self.parts.partition_point(|part| part.number < number));
-        match part.and_then(|(_, part)| part.answer.as_ref()?.claim()?.submitted().get()) {
-            Some(submitted) if self.clock.least_age(*submitted) < lifetime => RequestError::Unknown,
+        match part.and_then(|(_, part)| Some(part.answer.as_ref()?.claim()?.submitted().get())) {
+            Some(Some(at)) if self.clock.least_age(*at) < lifetime => RequestError::Unknown,
+            // The replica that has passed it on knows its age.
+            Some(None) => RequestError::Unknown,
             _ => RequestError::TooOld,
         }
     }
@@ -435,7 +470,8 @@ impl<A: Send + 'static> Requests<A> {
 
     /// How many commands and parts of commands are not executed.
     pub(crate) fn open_records(&self) -> usize {
-        self.held.len() + self.parts.len()
+        let diverted = if self.is_diverted { self.relay.len() + self.arrived.len() } else { 0 };
+        self.held.len() + self.parts.len() + diverted
     }
 
     pub(crate) fn has_commands(&self) -> bool {
@@ -539,9 +575,9 @@ impl<A: Send + 'static> Requests<A> {
 
     /// Answers a question from the state.
     pub(crate) fn answer(&mut self, number: u64, view: View<'_>) {
-        // It is asked again when the gate opens. A barrier shows nothing.
+        // It waits for a copy of the state. A barrier shows nothing.
         if self.gate.holds_reads() && self.questions.has_caller(number) {
-            return;
+            return self.questions.park(number, view.last_index);
         }
         let Some(question) = self.questions.take(number) else { return };
 
@@ -590,6 +626,9 @@ impl<A: Send + 'static> Requests<A> {
                 });
             }
         }
+        self.relay.lose(|_| true).into_iter().for_each(|it| it.proposal.reply.fail(Error::Unknown));
+        self.relay.drain().for_each(|command| command.proposal.reply.fail(why.clone()));
+        self.deliver_arrived(u64::MAX);
         self.held.drain(|_, proposal| proposal.reply.fail(why.clone()));
         self.questions.fail(why);
         self.doubts = Doubts::default();

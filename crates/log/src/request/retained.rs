@@ -111,8 +111,8 @@ impl Retained {
 
     /// The replica takes a turn at this monotonic time. A program without ids reads no clock.
     #[inline]
-    pub(crate) fn note_turn(&mut self, now: impl FnOnce() -> u64, is_serving: bool) {
-        if self.lifetime > 0 {
+    pub(crate) fn note_turn(&mut self, now: impl FnOnce() -> u64, has_ids: bool, is_serving: bool) {
+        if has_ids || !self.clients.is_empty() {
             self.stint.note_turn(now(), is_serving);
         }
     }

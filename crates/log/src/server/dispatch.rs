@@ -7,6 +7,7 @@ use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::events::Event;
 use crate::machine::InnerMachine;
+use crate::machine::programs::{Notice, Query, Reply};
 use crate::message::{self, Asker, Envelope, MAX_MESSAGE_BYTES, Message, Side};
 use crate::progress::Heartbeat;
 use heardof_core::Pid;
@@ -245,9 +246,24 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             }
 
             // Programs.
-            (Message::Query(query), _) => self.answer_query(from, query),
-            (Message::Reply(reply), Some(_)) => {
-                self.replica.deployment().into_iter().for_each(|it| it.hear(reply))
+            // Its sender learns from the end of the connection that the outcome is unknown.
+            (Message::Query(Query::Pass { .. }), _)
+                if self.connections.is_stale(from) || self.rivals.contains(from) =>
+            {
+                return None;
+            }
+            (Message::Piece(piece), _) => self.programs.put_piece(from, piece)?,
+            (Message::Query(mut query), _) => {
+                if let Query::Pass { command, .. } | Query::Trial { command, .. } = &mut query {
+                    self.programs.complete(from, command);
+                }
+                self.tell_machine(Notice::Query(from, query));
+            }
+            (Message::Reply(mut reply), Some(who)) => {
+                if let Reply::Outcome { outcome, .. } = &mut reply {
+                    self.programs.complete(from, outcome);
+                }
+                self.tell_machine(Notice::Reply(who, reply));
             }
 
             // Members, versions and operations.

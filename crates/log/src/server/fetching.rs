@@ -61,8 +61,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     /// From which slot on this replica asks that source, and as what.
     fn request(&self, source: usize, resumed: Option<u64>) -> (u64, Asker) {
-        if self.programs.is_source(source) {
-            (self.replica.first_retained(), Asker::Replacing { resumed })
+        if let Some(slots) = self.programs.wanted_from(source) {
+            (self.replica.first_retained().max(slots), Asker::Replacing { resumed })
         } else if self.replica.lacks_founding() && self.founders.has_log_begun() {
             (self.replica.applied(), Asker::Stateless { resumed })
         } else {
@@ -110,14 +110,22 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         self.peers.list[source].log_request.end_answer();
         match self.catch_up.consider(source, offer, self.useless_slots(), self.time()) {
             Response::Decline => return,
-            Response::Continue => return self.replica.hold(true),
-            Response::Begin => self.replica.hold(true),
+            Response::Continue => return self.replica.hold(!self.programs.wants_copy()),
+            Response::Begin => self.replica.hold(!self.programs.wants_copy()),
         }
 
         match offer {
             Offer::Stream { slot, id, head } => {
                 let reader = self.replica.machine().snapshot_reader();
                 let receiver = StateReceiver::new(&self.env, slot, id, head, reader);
+                // This program must not store the state of another one in its own words.
+                let own = self.replica.machine().program().map(|own| own.status.id);
+                let is_foreign = own != self.programs.status_of(source).map(|it| it.id);
+                let is_kept =
+                    (is_foreign || self.programs.wants_copy()) && !self.replica.has_own_storage();
+                if let Some(disk) = self.disk.as_mut().filter(|_| is_kept && own.is_some()) {
+                    receiver.store_in(disk.begin_copy(slot));
+                }
                 self.catch_up.receive(Transfer::Stream(receiver));
 
                 let event = Event::info("takes_snapshot").with("slot", slot);
@@ -146,22 +154,30 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             Step::Install { source, receiver } => {
                 let is_ahead = receiver.slot > self.replica.applied();
                 let bytes = receiver.received_bytes();
-                let Some(Received { head, reader, is_readable, .. }) = receiver.into_state() else {
+                let Some(Received { head, reader, is_readable, copy, .. }) = receiver.into_state()
+                else {
                     let why = "its digest differs from the offered one";
                     return self.events.emit(&Event::warn("snapshot").with("why", why));
                 };
 
                 self.events.emit(&Event::info("restores").with("bytes", bytes));
-                if is_ahead {
+                let is_taken = if is_ahead {
                     let unanswered = self.replica.adopt(&head, reader, is_readable);
                     self.finish_install(unanswered);
-                } else if self.replica.machine().standstill().is_none()
-                    && self.replica.replace_state(&head, reader)
-                {
-                    self.programs.note_replacement();
-                    self.finish_install(Some(vec![]));
+                    !self.replica.has_failed()
+                } else if self.programs.lacks_state() {
+                    let is_replaced = self.replica.machine().standstill().is_none()
+                        && self.replica.replace_state(&head, reader);
+                    self.finish_install(is_replaced.then(Vec::new));
+                    is_replaced
+                } else {
+                    self.env.free(Some(reader));
+                    true
+                };
+                if let Some((disk, copy)) = self.disk.as_mut().zip(copy).filter(|_| is_taken) {
+                    disk.store_copy(copy);
                 }
-                self.programs.note_copy();
+                self.programs.note_copy(is_taken, self.now);
                 self.catch_up.note_installed(source);
             }
             Step::AskLog { source, resumed, silent } => {
@@ -182,7 +198,11 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     /// The own state is unchanged, so the replica goes on with it.
     fn give_up_fetch(&mut self, source: usize, why: &str) {
-        let event = Event::warn("waits_for_state").with("from", self.name(source));
+        // A member with another program than the reference is right to refuse.
+        let status = self.programs.status_of(source);
+        let is_usual = status.is_some_and(|it| it.reference.is_some_and(|id| id != it.id));
+        let event = if is_usual { Event::info } else { Event::warn };
+        let event = event("waits_for_state").with("from", self.name(source));
         self.events.emit(&event.with("why", why));
         self.env.free(Some(self.catch_up.give_up(self.replica.applied(), self.now)));
     }

@@ -24,9 +24,12 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// The members in their order, and then the learners.
     pub(super) fn progress(&self) -> Vec<Progress> {
         let lags = self.table.lags(self.role(), self.replica.applied(), self.now);
-        let members = self.members.list.iter().zip(lags).map(|(member, (role, behind))| {
+        let own = self.replica.machine().program().map(|own| own.status);
+        let members = self.members.list.iter().zip(lags).enumerate();
+        let members = members.map(|(who, (member, (role, behind)))| {
+            let program = if who == self.me.index() { own } else { self.programs.status_of(who) };
             let location = self.peers.directory.locate(member);
-            Progress { identity: member.peer, location, role, behind }
+            Progress { identity: member.peer, location, role, behind, program }
         });
         members.chain(self.table.learners()).collect()
     }
@@ -128,7 +131,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let applied = self.replica.applied();
         let durable = self.disk.as_mut().map_or(Some(applied), |disk| {
             disk.confirm(&self.replica);
-            disk.durable_slots(&self.replica).filter(|_| !disk.awaits_replacement())
+            disk.durable_slots(&self.replica)
         });
         let furthest = self.table.furthest(self.now).unwrap_or(0);
         let age = self.now.saturating_sub(self.timing.answer_delay());
@@ -208,7 +211,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     fn obstacle(&self, reach: &Reach<'_>, has_stalled: bool) -> Option<Obstacle> {
         let Server { replica, disk, catch_up, .. } = self;
         let needs_state = replica.has_algorithm() || !replica.is_member();
-        let stage = if catch_up.is_fetching() || needs_state && !self.has_durable_state() {
+        // A replica that renews its cache goes on voting, and passes its commands on.
+        let is_fetching = catch_up.is_fetching() && !self.programs.wants_copy();
+        let stage = if is_fetching || needs_state && !self.has_durable_state() {
             Stage::Fetching
         } else if replica.is_learner() && disk.is_some() {
             // It is about to be added, or was removed.

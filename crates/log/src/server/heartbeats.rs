@@ -163,6 +163,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             clock: Some(replica.clock_reading().0),
             wall: self.env.system.unix_time(),
             time: None,
+            is_for_operator: false,
         }
     }
 
@@ -201,14 +202,16 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             }
             self.hear_call(from, beat);
         }
-        let answer =
+        let mut answer =
             Heartbeat { time: beat.time, ..self.heartbeat(beat.from.map(|sender| sender.applied)) };
+        answer.is_for_operator = beat.from.is_none();
         self.connections.send(from, &Message::Heartbeat(answer.into()));
         Some(())
     }
 
     pub(super) fn note_caller(&mut self, from: ClientId, beat: &Heartbeat) {
         self.hear_formats(beat, None);
+        self.hear_program(None, beat.program);
         self.replica.machine().hear_waivers(&beat.waivers);
         let member = beat.from.and_then(|sender| self.members.place(sender.identity));
         self.command_versions.hear(member, beat, self.now);
@@ -228,7 +231,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             self.outgoing.backlog.note_kind(from, kind);
 
             let behind = Some(self.replica.applied().saturating_sub(sender.applied));
-            let progress = Progress { behind, ..progress.clone() };
+            let program = beat.program.map(|report| report.status);
+            let progress = Progress { behind, program, ..progress.clone() };
             self.table.note_learner(from, progress, sender.applied, beat.epoch.protocol, self.now);
         }
         if let Some(who) = member
@@ -270,7 +274,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         self.peers.list[who].redial.note_peer();
         self.compare_answer(who, &beat);
         self.hear_founding(who, &beat);
-        self.hear_program(who, beat.program);
+        self.hear_program(Some(who), beat.program);
         self.hear_formats(&beat, Some(who));
         self.replica.machine().hear_waivers(&beat.waivers);
         self.command_versions.hear(Some(who), &beat, self.now);

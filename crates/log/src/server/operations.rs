@@ -277,8 +277,18 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             {
                 fail(OperationError::CopyFailed(Obstacle::Dispute { slot }.to_string()))
             }
-            // A restore would make an unconfirmed state the reference.
-            _ if self.programs.obstacle().is_some() => Step::Wait,
+            // A restore would make a cache the reference, so the disk takes a copy first.
+            _ if self.programs.is_dependent() => match &mut self.disk {
+                Some(disk) if disk.snapshot_slot() >= Some(applied) => Step::Freeze,
+                Some(disk) => {
+                    disk.request_snapshot(applied);
+                    Step::Wait
+                }
+                None => fail(OperationError::CopyFailed(
+                    "this replica has another program than the reference; ask a member with that"
+                        .into(),
+                )),
+            },
             // A snapshot before the first slot could not be told from no state.
             _ if self.replica.snapshot_slot() >= applied.max(1) => Step::Freeze,
             _ if applied == 0 => {
@@ -411,19 +421,22 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     fn start_backup(&mut self, action: Action, caller: Caller) {
         self.events.emit(&Event::info("backup").with("slot", self.replica.snapshot_slot()));
+        let fault = FaultCell::default();
+        let state = match &self.disk {
+            Some(disk) if self.programs.is_dependent() => disk.snapshot_writer(&fault),
+            _ => self.replica.writer(&fault),
+        };
         match (action, caller) {
             (Action::BackupTo(path), Caller::Handle(sender)) => {
                 let env = self.env.clone();
                 let control = self.operations.control.clone();
-                let fault = FaultCell::default();
-                let state = self.replica.writer(&fault);
                 self.env.spawn(move || {
                     let backup = write_backup(&env, &control, state, &fault, &path);
                     _ = sender.send(backup.map(Outcome::Backup));
                 });
             }
             (Action::StreamBackup, Caller::Connection(to)) => {
-                let source = StateSource::new(&self.replica, self.env.system.random());
+                let source = StateSource::of_writer(state, fault, self.env.system.random());
                 let sender = StateSender::new(&self.env, &source, to, &(0..u64::MAX));
                 let download = Download { sender, fault: source.fault, progressed_at: self.now };
                 self.operations.downloads.push(download);

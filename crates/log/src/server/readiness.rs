@@ -98,6 +98,7 @@ mod tests {
                 location: None,
                 role,
                 behind: None,
+                program: None,
             };
             let members: Vec<Progress> = (0..).zip(roles).map(member).collect();
             let reach = Reach::new(&members, |who| blocked.contains(&who));

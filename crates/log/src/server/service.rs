@@ -7,6 +7,7 @@ use super::{Protocol, Server, catch_up, refusals};
 use crate::batch::Batch;
 use crate::disk::Disk;
 use crate::events::Event;
+use crate::machine::programs::Notice;
 use crate::machine::{InnerMachine, TurnStep};
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
@@ -190,7 +191,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                 }
                 self.outgoing.is_gone(client, self.now);
                 self.operations.is_gone(client);
-                self.programs.is_gone(client);
+                self.tell_machine(Notice::CallerGone(client));
                 self.waiting.remove(client);
                 self.rivals.remove(client);
                 self.operators.note_disconnect(client);

@@ -12,6 +12,7 @@ pub(super) mod brake;
 pub(super) mod spool;
 mod streams;
 
+use super::programs::Gift;
 use super::{Protocol, Server};
 use crate::config::settings::Settings;
 use crate::disk::Disk;
@@ -26,7 +27,7 @@ use heardof_net::ClientId;
 use spool::Spool;
 use std::collections::BTreeMap;
 use std::ops::Range;
-use streams::{Exact, Streams};
+use streams::Streams;
 
 /// How many bytes of the log are sent to a replica that is behind before it asks again.
 const PORTION: usize = 1 << 20;
@@ -119,10 +120,14 @@ impl Outgoing {
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// A replica asks for the log from this slot on.
     pub(super) fn serve_log(&mut self, to: ClientId, slot: u64, asker: Asker) {
-        if let Asker::Replacing { resumed } = asker
-            && let Some(term) = self.term_as_authority().filter(|_| slot <= self.replica.applied())
-        {
-            return self.offer_stream(to, resumed, Some(Exact { term, slot }));
+        if let Asker::Replacing { resumed } = asker {
+            let is_current =
+                slot <= self.replica.applied() && self.replica.machine().standstill().is_none();
+            match self.gift() {
+                Gift::Bequest(bequest) => return self.offer_stream(to, resumed, bequest.slot),
+                Gift::Present if is_current => return self.offer_stream(to, resumed, slot),
+                Gift::Present | Gift::Nothing => {}
+            }
         }
 
         // A replica without data would execute a void command before it meets the verdict. That may
@@ -136,8 +141,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             return match asker {
                 Asker::Behind { resumed }
                 | Asker::Stateless { resumed }
-                | Asker::Replacing { resumed } => self.offer_stream(to, resumed, None),
-                Asker::Learner => self.offer_stream(to, None, None),
+                | Asker::Replacing { resumed } => self.offer_stream(to, resumed, 0),
+                Asker::Learner => self.offer_stream(to, None, 0),
             };
         }
 
@@ -172,7 +177,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         if self.outgoing.streams.goes_on(&self.env, to, id, &range, self.now) {
             self.outgoing.backlog.note_request(to, self.now);
         } else {
-            self.offer_stream(to, None, None);
+            self.offer_stream(to, None, 0);
         }
     }
 

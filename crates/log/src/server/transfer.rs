@@ -9,6 +9,8 @@
 //! those of [`Replica::snapshot`]. The state at the source is frozen: after a lost connection it is
 //! written again, and sent from the receiver's position.
 
+use crate::disk::StateCopy;
+use crate::machine::programs::Bequest;
 use crate::machine::{FaultCell, InnerMachine, SnapshotReader, SnapshotWriter};
 use crate::message::Message;
 use crate::platform::environment::{Environment, Job, Worker, lock};
@@ -67,6 +69,20 @@ impl StateSource {
             state: replica.writer(&fault),
             fault,
         }
+    }
+
+    pub(crate) fn of_bequest(
+        Bequest { slot, head, state, fault }: Bequest,
+        id: u64,
+    ) -> StateSource {
+        let length = head.len() as u64;
+        let state = Arc::new(move |take: &mut crate::TakePiece<'_>| take(&head) && state(take));
+        StateSource { slot, id, head: length, state, fault }
+    }
+
+    /// For a backup, whose receiver needs no offer.
+    pub(crate) fn of_writer(state: SnapshotWriter, fault: FaultCell, id: u64) -> StateSource {
+        StateSource { slot: 0, id, head: 0, state, fault }
     }
 
     /// What a replica is told that asks for the log and needs this state.
@@ -195,6 +211,8 @@ pub(crate) struct Received {
     /// The reader has taken everything. If not, the digest shows whether the transfer or the state
     /// machine is at fault.
     pub is_readable: bool,
+    /// The same bytes on the disk, if they are wanted there and have found room.
+    pub copy: Option<StateCopy>,
     digest: u64,
 }
 
@@ -252,6 +270,7 @@ impl StateReceiver {
             head: vec![],
             reader,
             is_readable: true,
+            copy: None,
             digest: 0,
         })));
         let (read, stage) = (Arc::default(), Stage::Receiving(env.system.worker()));
@@ -267,6 +286,12 @@ impl StateReceiver {
             received,
             fault: FaultCell::default(),
             spare: (spares, spare.into()),
+        }
+    }
+
+    pub(crate) fn store_in(&self, copy: Option<StateCopy>) {
+        if let Some(received) = &mut *lock(&self.received) {
+            received.copy = copy;
         }
     }
 
@@ -306,6 +331,7 @@ impl StateReceiver {
         worker.submit(Box::new(move || {
             if let Some(received) = &mut *lock(&received) {
                 received.put(&piece, head);
+                received.copy.take_if(|copy| copy.put(&piece, is_last).is_err());
                 if let Some(why) = received.reader.storage_failure(is_last) {
                     fault.set(why);
                 }

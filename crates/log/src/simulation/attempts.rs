@@ -101,6 +101,12 @@ impl Purpose {
         oracle: &mut Oracle,
     ) {
         use RequestError::{Busy, Cancelled, IdReused, NotExecuted, TooManyIds, TooOld, Unknown};
+        let is_wide = matches!(&self, Purpose::Once(retry) if retry.command.is_wide());
+        let outcome = match outcome {
+            Err(IdReused) if is_wide && oracle.has_wide_commands => Err(Unknown),
+            outcome => outcome,
+        };
+
         match (&outcome, &self) {
             (Err(Cancelled), _) => oracle.count("cancelled requests"),
             (Err(Unknown), _) => oracle.count("unknown outcomes"),

@@ -1,11 +1,11 @@
-//! Deployments of another program, and the way back. For example, all members restart at once with
-//! an `apply` that panics on old commands, and later with the earlier program.
+//! Deployments of another program, and the way back. For example, a canary damages its state
+//! without showing that in an answer, and the rollout goes on.
 //!
 //! The operator sees readiness and exits, and repairs nothing but the program. The clients' history
-//! is the judge.
+//! is the judge. A member that stops or stays unready without need is a failure, too.
 
 use super::TIMEOUT;
-use super::ledger::{Form, Program};
+use super::ledger::{CANARY_UNTIL, Form, Program};
 use super::operator::{RECOVERY_TIME, state_fault};
 use super::oracle::Coverage;
 use super::orderings::orderings_named;
@@ -13,6 +13,7 @@ use super::world::{Crash, Shape, World};
 use crate::Error;
 use crate::machine::programs::Rank;
 use crate::operation::Action;
+use crate::program_id::ProgramId;
 use crate::progress::Heartbeat;
 use crate::replica::RETAINED;
 use crate::state::fault::StateFault;
@@ -35,6 +36,12 @@ enum Change {
     AllResults,
     /// A replay would change the state, and no answer would show that in time.
     Latent,
+    /// New commands damage the state of a canary, and no answer shows that.
+    Silent,
+    /// The earlier program cannot read some of the new commands.
+    Wide,
+    /// Some answers differ, on purpose.
+    Reworded,
     /// The state has another form, and all answers are the same.
     Types,
     /// A command that has panicked everywhere no longer does.
@@ -61,6 +68,10 @@ struct Deployment {
     spread: Spread,
     /// Where the proposer is, if a command panics before the deployment.
     proposer: Proposer,
+    /// The operator has stopped the last member of a program before its state was safe.
+    may_lack_state: bool,
+    /// The program of the deployment.
+    program: Program,
 }
 
 /// Runs the deployment of this seed, and panics if a client sees something wrong.
@@ -68,15 +79,17 @@ pub fn run_deployment(seed: u64, is_traced: bool) -> Coverage {
     use Change::*;
 
     let mut random = Random::new(seed);
-    let defects = [OldPanics, AllPanics, Results, Results, AllResults, Latent];
-    let change = random.pick(&[&defects[..], &[Version, InitialState, Types, Repair]].concat());
+    let defects = [OldPanics, AllPanics, Results, AllResults, Latent, Silent, Silent];
+    let intended = [Version, InitialState, Types, Types, Repair, Wide, Reworded];
+    let change = random.pick([defects, intended].as_flattened());
     let spread = random.pick(&[Spread::One, Spread::InTurn, Spread::AtOnce]);
     let replicas = random.pick(&[1, 3, 3, 3, 3, 5]);
 
-    // Only a member with the earlier program can protect against these two.
+    // A defect is real once its program is the reference.
     let (spread, replicas) = match change {
         AllResults => (Spread::One, replicas.max(3)),
-        Latent => (Spread::InTurn, replicas.max(3)),
+        Silent if spread == Spread::AtOnce => (Spread::InTurn, replicas.max(3)),
+        Silent => (spread, replicas.max(3)),
         _ => (spread, replicas),
     };
     let shape = Shape {
@@ -94,16 +107,31 @@ pub fn run_deployment(seed: u64, is_traced: bool) -> Coverage {
     world.use_orderings(orderings_named(random.pick(&["slots", "slots", "slots", "stable_log"])));
 
     let proposer = random.pick(&[Proposer::Level, Proposer::Behind]);
-    let mut deployment = Deployment { world, change, spread, proposer };
+    let program = Program::Defective;
+    let mut deployment =
+        Deployment { world, change, spread, proposer, may_lack_state: false, program };
     deployment.run();
     deployment.world.oracle.borrow().coverage.clone()
 }
 
 impl Change {
-    /// Whether both programs may run, in any mixture.
-    fn is_harmless(self) -> bool {
-        matches!(self, Change::Version | Change::InitialState | Change::Types | Change::Repair)
+    /// Whether the new program may stay.
+    fn is_intended(self) -> bool {
+        use Change::{InitialState, Repair, Reworded, Types, Version, Wide};
+        matches!(self, Version | InitialState | Types | Repair | Wide | Reworded)
     }
+}
+
+/// The program that an error asks for.
+fn missing_program(world: &World, host: usize) -> Option<ProgramId> {
+    match state_fault(world.hosts[host].error.as_ref()?)? {
+        StateFault::Unreplayable(gap) => Some(gap.program),
+        _ => None,
+    }
+}
+
+fn are_ready(world: &World) -> bool {
+    world.members().iter().all(|host| world.hosts[*host].view().is_ready)
 }
 
 /// A host proposes a poisoned command, and then hears nothing until the others have dropped that
@@ -175,22 +203,48 @@ fn poison_beside_loss(world: &mut World) {
 impl Deployment {
     fn run(&mut self) {
         self.prepare();
-        let program = self.draw_program();
-        let deployed = self.roll_out(program);
+        self.program = self.draw_program();
+        let (deployed, is_abandoned) = self.roll_out();
 
-        self.disturb(&deployed);
-        let duration = self.world.random.pick(&[TIMEOUT, 30 * TIMEOUT, PATIENCE]);
-        self.world.run_for(duration);
-        self.judge_exits(&deployed);
+        if !is_abandoned {
+            self.disturb(&deployed);
+            let duration = self.world.random.pick(&[TIMEOUT, 30 * TIMEOUT, PATIENCE]);
+            self.world.run_for(duration);
+            self.judge_exits(&deployed);
+        }
 
         // Once all members have the next version, the log has commands of it.
         let is_final = self.change == Change::Version && deployed == self.world.members();
-        if !is_final && (!self.change.is_harmless() || self.world.random.one_in(2)) {
+        let stays = self.change.is_intended() && !is_abandoned && self.world.random.one_in(2);
+        if !is_final && !stays {
             self.roll_back(&deployed);
         }
         self.world.check();
         if !self.world.shape.has_store {
             self.await_last_term();
+            self.crash_again();
+        }
+    }
+
+    /// A crash of all members without a deployment changes nothing that a client can read.
+    fn crash_again(&mut self) {
+        let world = &mut self.world;
+        let members = world.members();
+        let program = world.hosts[0].program;
+        // The other programs read that field, but do not store it.
+        let has_field = matches!(
+            program,
+            Program::Latent { .. } | Program::Revised { form: Form::Counting, .. }
+        );
+        let is_uniform = has_field && members.iter().all(|it| world.hosts[*it].program == program);
+        let seen = world.read_ledger(0).seen;
+
+        members.iter().for_each(|host| world.crash(*host, Crash::Process));
+        world.make_whole();
+        for host in members {
+            let ledger = world.read_ledger(host);
+            assert!(!ledger.is_damaged, "host {host} has the state of a canary");
+            assert!(!is_uniform || ledger.seen == seen, "a crash changes a result at host {host}");
         }
     }
 
@@ -207,8 +261,10 @@ impl Deployment {
         for _ in 0..RECOVERY_TIME / (20 * TIMEOUT) {
             world.run_for(20 * TIMEOUT);
             let after = reports(world);
-            let reference = after.iter().find(|it| it.rank == Rank::Authority).map(|it| it.id);
-            let mut followers = after.iter().filter(|it| reference.is_none_or(|id| id == it.id));
+            let reference =
+                after.iter().find(|it| it.rank == Rank::Authority).map(|it| it.status.id);
+            let mut followers =
+                after.iter().filter(|it| reference.is_none_or(|id| id == it.status.id));
             if after == before && followers.all(|it| it.rank == Rank::Authority) {
                 return;
             }
@@ -247,106 +303,145 @@ impl Deployment {
         world.run_for(pause);
     }
 
-    fn draw_program(&mut self) -> Program {
-        let oracle = self.world.oracle.borrow();
-        let next_id = oracle.first_id + oracle.operations() as u32;
-        drop(oracle);
+    /// Lets all operations end. Returns the id of the next command.
+    fn settle(&mut self) -> u32 {
+        let load = self.world.load;
+        self.world.check();
+        self.world.load = load;
 
+        let mut oracle = self.world.oracle.borrow_mut();
+        oracle.retries.clear();
+        oracle.first_id + oracle.operations() as u32
+    }
+
+    fn draw_program(&mut self) -> Program {
+        CANARY_UNTIL.set(u32::MAX);
         match self.change {
             Change::Version => Program::Later,
             Change::InitialState => Program::OtherInitial,
-            Change::OldPanics => Program::Strict { below: next_id },
+            Change::OldPanics => Program::Strict { below: self.settle() },
             Change::AllPanics => Program::Strict { below: u32::MAX },
             Change::Repair => Program::Repaired,
             Change::Results => {
-                if self.spread == Spread::AtOnce || self.world.members().len() == 1 {
-                    // No replica can know the answers of the last moment before all are killed.
-                    self.world.check();
-                    self.world.run_for(10 * TIMEOUT);
-                }
                 let form = self.world.random.pick(&[Form::Same, Form::Optional]);
-                Program::Revised { below: next_id, form }
+                Program::Revised { below: self.settle(), form }
             }
             Change::AllResults => Program::Revised { below: u32::MAX, form: Form::Same },
-            Change::Latent => {
-                let load = self.world.load;
-                self.world.check();
-                self.world.oracle.borrow_mut().retries.clear();
-                self.world.load = load;
-                Program::Latent { below: next_id }
+            Change::Latent => Program::Latent { below: self.settle() },
+            Change::Silent => Program::Lossy,
+            Change::Wide => {
+                self.world.oracle.borrow_mut().has_wide_commands = true;
+                Program::Wide
             }
+            Change::Reworded => Program::Reworded,
             Change::Types => {
-                let form = self.world.random.pick(&[Form::Optional, Form::Text, Form::Counting]);
-                Program::Revised { below: 0, form }
+                let forms = [Form::Optional, Form::Text, Form::Counting, Form::Counting];
+                Program::Revised { below: 0, form: self.world.random.pick(&forms) }
             }
         }
     }
 
-    /// Returns the hosts that have got the program.
-    fn roll_out(&mut self, program: Program) -> Vec<usize> {
+    /// Returns the hosts that have got the program, and whether the operator has given up before
+    /// the last of them was ready.
+    fn roll_out(&mut self) -> (Vec<usize>, bool) {
         let mut hosts = self.world.members();
         if self.spread == Spread::One {
             hosts = vec![self.world.random.pick(&hosts)];
         }
         if self.spread == Spread::AtOnce {
-            self.switch(&hosts, program);
-            return hosts;
+            self.switch(&hosts, self.program);
+            self.await_ready(&hosts, self.program);
+            return (hosts, false);
         }
 
         for (position, host) in hosts.iter().enumerate() {
-            self.switch(&[*host], program);
-            let has_outcome = |world: &World| {
-                !world.hosts[*host].is_running() || world.hosts[*host].view().is_ready
-            };
-            self.world.run_until(PATIENCE, has_outcome);
+            if self.change == Change::Silent && position == hosts.len() / 2 && position > 0 {
+                self.world.write_more(3);
+                CANARY_UNTIL.set(self.settle());
+            }
+            self.switch(&[*host], self.program);
 
-            if !self.world.hosts[*host].view().is_ready {
-                assert!(!self.change.is_harmless(), "it is not ready:\n{}", self.world.describe());
+            if hosts.len() >= 3 && self.change != Change::Version && self.world.random.one_in(8) {
+                self.world.count("rollbacks in the middle of a step");
+                let pause = self.world.random.below(8 * TIMEOUT);
+                self.world.run_for(pause);
+                // Another member with the old program may have had a command under way.
+                self.may_lack_state |= hosts.len() > 3 && self.world.load.is_some();
+                return (hosts[..=position].into(), true);
+            }
+            if !self.await_ready(&[*host], self.program) {
                 self.world.count("rollouts that end at a member that is not ready");
-                return hosts[..=position].into();
+                return (hosts[..=position].into(), false);
             }
         }
-        hosts
+        (hosts, false)
+    }
+
+    /// Only a defective store may stay unready. If an error asks for the earlier program, all
+    /// members get that once more, and are closed in order.
+    fn await_ready(&mut self, hosts: &[usize], program: Program) -> bool {
+        let members = self.world.members();
+        let missing = |world: &World| members.iter().find_map(|it| missing_program(world, *it));
+        let is_ready = |world: &World| hosts.iter().all(|it| world.hosts[*it].view().is_ready);
+        let has_stopped = |world: &World| hosts.iter().any(|it| !world.hosts[*it].is_running());
+        self.world.run_until(2 * PATIENCE, |it| is_ready(it) || has_stopped(it));
+
+        if let Some(id) = missing(&self.world) {
+            assert!(self.may_lack_state, "a false alarm:\n{}", self.world.describe());
+            self.world.count("errors that ask for the earlier program");
+            let earlier = [Program::Defective, self.program].into_iter().find(|it| it.id() == id);
+
+            members.iter().for_each(|host| self.world.crash(*host, Crash::Process));
+            self.start(&members, earlier.expect("the error names a program that has run"));
+            self.world.recover("the earlier program does not help", are_ready);
+            members.iter().for_each(|host| self.world.terminate(*host));
+            self.start(&members, program);
+            self.world.recover("the members do not go on from their stored states", are_ready);
+        }
+
+        let may_fail = self.world.shape.has_store && !self.change.is_intended();
+        let is_ready = is_ready(&self.world);
+        assert!(is_ready || may_fail, "{hosts:?} are not ready:\n{}", self.world.describe());
+        is_ready
     }
 
     /// Stops these hosts, and then starts them with a program.
     fn switch(&mut self, hosts: &[usize], program: Program) {
-        let crash = self.draw_crash(hosts);
         let world = &mut self.world;
-        let is_orderly = world.random.one_in(4);
+        let crash = world.random.pick(&[Crash::Process, Crash::Process, Crash::Power]);
+        let is_orderly = world.random.one_in(3);
 
+        if hosts == world.members() && !is_orderly {
+            let is_idle = world.load.is_none();
+            world.run_for(if is_idle { 30 * TIMEOUT } else { 0 });
+            self.may_lack_state |= !is_idle;
+        }
         for host in hosts {
             if is_orderly { world.terminate(*host) } else { world.crash(*host, crash) }
         }
+        self.start(hosts, program);
+    }
+
+    fn start(&mut self, hosts: &[usize], program: Program) {
         for host in hosts {
-            world.hosts[*host].program = program;
-            world.start(*host);
+            self.world.hosts[*host].program = program;
+            self.world.start(*host);
         }
     }
 
-    /// The record of the answers is not synced. If all members lose it, and none keeps the earlier
-    /// program, no replica can notice other results.
-    fn draw_crash(&mut self, hosts: &[usize]) -> Crash {
-        let needs_record = self.change == Change::Results && hosts == self.world.members();
-        let crash = self.world.random.pick(&[Crash::Process, Crash::Process, Crash::Power]);
-        if needs_record { Crash::Process } else { crash }
-    }
-
-    /// A crash, a new disk or a new member meets the new program.
+    /// A crash or a new disk meets the new program.
     fn disturb(&mut self, deployed: &[usize]) {
-        let crash = self.draw_crash(deployed);
         let world = &mut self.world;
-        let host = world.random.pick(deployed);
+        let crash = world.random.pick(&[Crash::Process, Crash::Process, Crash::Power]);
+        let host = world.random.pick(&world.members());
         let pause = world.random.below(40 * TIMEOUT);
         world.run_for(pause);
 
-        let is_spare = self.change.is_harmless() && world.members().len() >= 3;
-        match world.random.below(4) {
-            0 | 1 if is_spare => {
+        let is_sound = self.change.is_intended() || !world.shape.has_store;
+        match world.random.below(5) {
+            0 | 1 if is_sound && world.members().len() >= 3 => {
                 world.count("new disks under a new program");
-                world.recover("not all members become ready", |world| {
-                    world.members().iter().all(|host| world.hosts[*host].view().is_ready)
-                });
+                world.recover("not all members become ready", are_ready);
                 world.lose_data(host);
             }
             2 => {
@@ -355,33 +450,43 @@ impl Deployment {
                 hosts.iter().for_each(|host| world.crash(*host, crash));
                 hosts.iter().for_each(|host| world.start(*host));
             }
+            3 if is_sound => {
+                world.count("snapshots and backups under a new program");
+                let action = world.random.pick(&[Action::Snapshot, Action::StreamBackup]);
+                let call = world.call(deployed[0], action);
+                let (answer, _) = world.finish(call, RECOVERY_TIME);
+                let may_fail = self.change == Change::AllPanics;
+                assert!(may_fail || matches!(answer, Some(Ok(_))), "a copy ends with {answer:?}");
+            }
             _ => {}
         }
     }
 
-    /// Only a defective program stops, and says why.
+    /// Only a defective store stops, and says why.
     fn judge_exits(&mut self, deployed: &[usize]) {
         for host in self.world.members() {
             let Some(error) = &self.world.hosts[host].error else { continue };
-            let is_defective = deployed.contains(&host) && !self.change.is_harmless();
-
-            let event = match state_fault(error) {
-                Some(StateFault::PanicsHere(_)) if is_defective => "stops at an executed command",
-                Some(StateFault::MayBeAnswered { .. }) if is_defective => "stops without a verdict",
-                Some(StateFault::OtherResults { .. }) if is_defective => "stops at other results",
-                Some(StateFault::Storage(..)) if is_defective => "stops at an error of a store",
-                _ => panic!("host {host} has stopped: {error}"),
-            };
-            self.world.count(event);
+            let is_defective = deployed.contains(&host) && !self.change.is_intended();
+            let is_of_store = matches!(state_fault(error), Some(StateFault::Storage(..)));
+            assert!(is_defective && is_of_store, "host {host} has stopped: {error}");
+            self.world.count("stops at an error of a store");
         }
     }
 
     fn roll_back(&mut self, deployed: &[usize]) {
         self.world.count("rollbacks");
-        if self.spread == Spread::InTurn && self.change.is_harmless() {
-            deployed.iter().for_each(|host| self.switch(&[*host], Program::Defective));
-        } else {
+        if self.spread != Spread::InTurn || self.world.shape.has_store {
             self.switch(deployed, Program::Defective);
+            self.await_ready(deployed, Program::Defective);
+            return;
+        }
+
+        for (step, host) in deployed.iter().rev().enumerate() {
+            if step > 0 || self.world.hosts[*host].view().is_ready {
+                self.world.recover("not all members become ready", are_ready);
+            }
+            self.switch(&[*host], Program::Defective);
+            self.await_ready(&[*host], Program::Defective);
         }
     }
 }
@@ -413,36 +518,6 @@ mod tests {
     }
 
     #[test]
-    fn a_program_that_was_refused_is_refused_after_a_power_failure() {
-        let shape = Shape {
-            replicas: 1,
-            has_disks: true,
-            is_typed: true,
-            has_store: false,
-            size_divisor: 1 << 8,
-        };
-
-        for seed in 0..10 {
-            let mut world = World::new(seed, shape);
-            world.use_orderings(orderings_named("slots"));
-            world.make_whole();
-            world.write_more(5);
-            world.run_for(10 * TIMEOUT);
-
-            world.hosts[0].program = Program::Revised { below: u32::MAX, form: Form::Same };
-            for crash in [Crash::Process, Crash::Power] {
-                world.crash(0, crash);
-                world.start(0);
-                world.run_for(10 * TIMEOUT);
-
-                let fault = world.hosts[0].error.as_ref().and_then(state_fault);
-                let is_refused = matches!(fault, Some(StateFault::OtherResults { .. }));
-                assert!(is_refused, "seed {seed}, after {crash:?}: {fault:?}");
-            }
-        }
-    }
-
-    #[test]
     #[ignore = "slow"]
     fn no_deployment_changes_an_acknowledged_result() {
         let events = [
@@ -450,9 +525,9 @@ mod tests {
             "deployments after a snapshot",
             "new disks under a new program",
             "crashes under a new program",
-            "stops at an executed command",
-            "stops without a verdict",
-            "stops at other results",
+            "rollbacks in the middle of a step",
+            "snapshots and backups under a new program",
+            "errors that ask for the earlier program",
             "panics beside a loss",
         ];
         assert_covered(&events, (12, 200), |seed| {

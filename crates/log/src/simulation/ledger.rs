@@ -2,6 +2,7 @@
 //! typed state and as a bare state machine.
 
 use super::true_time::TIMED;
+use crate::program_id::ProgramId;
 use crate::{Answers, Entry, FrozenDigest, Protocol, ReplicaHandle, State, StateMachine};
 use heardof_core::value::digest_bytes;
 use heardof_sim::platform::Delays;
@@ -47,6 +48,12 @@ pub(super) enum Program {
     Latent {
         below: u32,
     },
+    /// It damages the state in the commands before [`CANARY_UNTIL`], and no answer shows that.
+    Lossy,
+    /// Some of its commands have a number that is too large for the other programs.
+    Wide,
+    /// Some of its answers have another wording, on purpose.
+    Reworded,
     /// It passes another initial state.
     OtherInitial,
     /// It has the next `VERSION`, for a state in memory.
@@ -65,9 +72,17 @@ pub(super) enum Form {
     Counting,
 }
 
+impl Program {
+    pub(super) fn id(self) -> ProgramId {
+        ProgramId::named(&format!("{self:?}"))
+    }
+}
+
 thread_local! {
     /// The program of the process that the world is running.
     pub(super) static PROGRAM: Cell<Program> = Cell::default();
+    /// The first id of a command that [`Program::Lossy`] may execute as the reference program.
+    pub(super) static CANARY_UNTIL: Cell<u32> = const { Cell::new(0) };
     /// How many commands that process has executed without being charged the time for them.
     pub(super) static EXECUTED: Cell<u64> = const { Cell::new(0) };
     /// The delays of its machine, which know the slow commands.
@@ -80,7 +95,7 @@ pub(super) struct Command {
     /// No other command has it, except those with 0, which change nothing.
     #[serde(deserialize_with = "read_id")]
     pub(super) id: u32,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "read_key")]
     pub(super) key: u8,
     #[serde(default)]
     pub(super) amount: u8,
@@ -97,6 +112,8 @@ pub(super) struct Answer {
     pub(super) sum: u32,
     pub(super) count: u32,
     pub(super) hash: u64,
+    /// See [`Program::Reworded`].
+    wording: u8,
 }
 
 #[derive(Clone, Default, PartialEq, Eq, Debug, Deserialize)]
@@ -110,7 +127,18 @@ pub(super) struct Ledger {
     time: u64,
     /// See [`Form::Counting`] and [`Program::Latent`].
     #[serde(default)]
-    seen: u32,
+    pub(super) seen: u32,
+    /// See [`Program::Lossy`].
+    #[serde(default)]
+    pub(super) is_damaged: bool,
+}
+
+fn read_key<'de, D: Deserializer<'de>>(from: D) -> Result<u8, D::Error> {
+    if PROGRAM.get() == Program::Wide {
+        u16::deserialize(from).map(|key| key as u8)
+    } else {
+        u8::deserialize(from)
+    }
 }
 
 fn read_id<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
@@ -152,6 +180,13 @@ impl<'de> de::Visitor<'de> for AnyForm {
     }
 }
 
+impl Command {
+    /// Whether [`Program::Wide`] gives it a key that no other program can read.
+    pub(super) fn is_wide(&self) -> bool {
+        self.id % 5 == 1
+    }
+}
+
 impl Serialize for Command {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         // Only format 2 is written by that program, and it needs no length.
@@ -162,6 +197,8 @@ impl Serialize for Command {
         for (name, value) in [("key", self.key), ("amount", self.amount)] {
             if is_extended && value == 0 {
                 fields.skip_field(name)?;
+            } else if name == "key" && PROGRAM.get() == Program::Wide && self.is_wide() {
+                fields.serialize_field(name, &(256 + u16::from(value)))?;
             } else {
                 fields.serialize_field(name, &value)?;
             }
@@ -200,6 +237,9 @@ impl Serialize for Ledger {
         if form() == Form::Counting || matches!(PROGRAM.get(), Program::Latent { .. }) {
             fields.serialize_field("seen", &self.seen)?;
         }
+        if self.is_damaged {
+            fields.serialize_field("is_damaged", &true)?;
+        }
         if let Program::Extended { added: Some(added) } = PROGRAM.get() {
             fields.serialize_field("added", &added)?;
         }
@@ -228,6 +268,7 @@ impl Ledger {
             sum: self.sums.get(&key).copied().unwrap_or(0),
             count: self.executed.len() as u32,
             hash: self.hash,
+            wording: 0,
         }
     }
 
@@ -265,13 +306,16 @@ impl State for Ledger {
             _ => (command.amount, command.is_poisoned),
         };
         self.seen += u32::from(form() == Form::Counting);
+        self.is_damaged |=
+            PROGRAM.get() == Program::Lossy && (1..CANARY_UNTIL.get()).contains(&command.id);
 
         let answer = self.add(Command { amount, ..command });
         if panics {
             // This does not call the panic hook, which would print.
             std::panic::resume_unwind(Box::new("a defect"));
         }
-        answer
+        let is_reworded = PROGRAM.get() == Program::Reworded && command.id % 7 == 1;
+        Answer { wording: is_reworded.into(), ..answer }
     }
 }
 
@@ -301,13 +345,14 @@ pub(super) fn request(is_read: bool, command: Command) -> Vec<u8> {
 
 pub(super) fn parse_reply(reply: &[u8; REPLY]) -> Answer {
     let number = u128::from_le_bytes(*reply);
-    Answer { sum: number as u32, count: (number >> 32) as u32, hash: (number >> 64) as u64 }
+    let (sum, count, hash) = (number as u32, (number >> 32) as u32, (number >> 64) as u64);
+    Answer { sum, count, hash, wording: 0 }
 }
 
 impl StateMachine for Ledger {
     fn apply(&mut self, request: &[u8], reply: &mut Vec<u8>) {
         let id = u32::from_le_bytes(*request.last_chunk().expect("a request has an id"));
-        let Answer { sum, count, hash } =
+        let Answer { sum, count, hash, .. } =
             self.add(Command { id, key: request[1], amount: request[2], ..Command::default() });
         reply.extend(
             (u128::from(sum) | u128::from(count) << 32 | u128::from(hash) << 64).to_le_bytes(),

@@ -412,6 +412,7 @@ impl World {
         let wrong =
             self.random.pick(&[Program::OtherCommands, Program::OtherState, Program::Unwritable]);
         self.crash(host, Crash::Process);
+        self.accepts_replays |= self.members().len() < 3;
         let before = data_files(&lock(&self.hosts[host].volume));
         let right = std::mem::replace(&mut self.hosts[host].program, wrong);
         self.start(host);
@@ -445,6 +446,8 @@ impl World {
         }
         self.count("repaired panics");
         let is_rolling = !self.shape.has_disks || self.random.one_in(2);
+        // The operator waits for no member, so the state of the earlier program may get lost.
+        self.accepts_replays = true;
         for host in 0..self.hosts.len() {
             if !self.shape.has_disks {
                 self.make_whole();

@@ -157,6 +157,8 @@ pub(super) struct Seals {
 pub(super) struct Oracle {
     /// An operator has done what no log survives, so histories may differ.
     pub(super) is_suspended: bool,
+    /// Two programs encode some commands differently, so a retry may count as another command.
+    pub(super) has_wide_commands: bool,
     pub(super) fork: Option<Fork>,
     pub(super) recordings: Option<Recordings>,
     /// What each slot has decided.

@@ -16,8 +16,8 @@ use crate::config::settings::Settings;
 use crate::error::ReplicaError;
 use crate::message::Message;
 use crate::platform::environment::{Environment, lock};
-use crate::program_id::ProgramId;
 use crate::progress::Heartbeat;
+use crate::remedies::Remedies;
 use crate::run::{Admission, Contact};
 use crate::{Config, Event, Members, OnDisk, Ordering, Start};
 use heardof_sim::platform::{Network, Random, Weather};
@@ -133,6 +133,8 @@ pub(super) struct World {
     /// How a process dies within a disk operation; `None`: at random.
     pub(super) death: Option<Crash>,
     pub(super) consent: Consent,
+    /// The operator knows that all programs give the same results.
+    pub(super) accepts_replays: bool,
     pub(super) is_traced: bool,
     pub(super) guest: Option<Rc<dyn Guest>>,
     /// The orderings among which the operator changes.
@@ -174,6 +176,7 @@ impl World {
             death: None,
             // The calls of the others must then keep an empty founder from a second cluster.
             consent: if shape.replicas == 1 { Consent::Kept } else { Consent::UntilFounded },
+            accepts_replays: false,
             is_traced: false,
             guest: None,
             orderings: vec![],
@@ -312,7 +315,7 @@ impl World {
             Driver { host, machine: machine.clone(), volume: volume.clone(), network, oracle };
         let orderings = machine.orderings.borrow().clone();
         let hold = machine.hold.get();
-        let program = Some(ProgramId::named(&format!("{:?}", self.hosts[host].program)));
+        let program = Some(self.hosts[host].program.id());
         let max_request_keys = super::attempts::max_keys(host);
         let kept_entries = if self.shape.is_typed { self.random.pick(&KEPT_ENTRIES) } else { 0 };
         (
@@ -326,6 +329,10 @@ impl World {
                     orderings,
                     hold,
                     program,
+                    remedies: Remedies {
+                        accepts_changed_results: self.accepts_replays,
+                        ..Remedies::default()
+                    },
                     is_in_memory: true,
                     is_new_cluster: self.consent != Consent::Withdrawn,
                     ..config.into()

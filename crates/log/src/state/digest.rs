@@ -19,7 +19,6 @@ use crate::machine::digests::Digest;
 use heardof_core::value::digest_bytes;
 use origin::Frame;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use walk::Walk;
 
@@ -50,13 +49,6 @@ pub(crate) fn answer_digest(id: CommandId, digest: impl FnOnce() -> u64) -> u64 
     // An answer whose serializer panics would otherwise stop all replicas.
     let digest = catch_unwind(AssertUnwindSafe(digest)).unwrap_or(0);
     digest_bytes([id.incarnation, id.number, digest].map(u64::to_le_bytes).as_flattened())
-}
-
-/// The [words](crate::deployment::vetting) of a command.
-pub(crate) fn words<T: Serialize>(command: &T) -> BTreeSet<u64> {
-    let mut walk = Walk { words: Some(BTreeSet::new()), ..Walk::default() };
-    walk.run(command);
-    walk.words.unwrap_or_default()
 }
 
 /// The digest of a state without the fields that were added since `known` was noted.

@@ -4,7 +4,7 @@ use super::command::CommandId;
 use super::disk_state::StorageError;
 use crate::encoding::{DecodeError, EncodeError};
 use crate::program_id::ProgramId;
-use crate::remedies::{ACCEPT_CHANGED_RESULTS, ASSUME_UNANSWERED};
+use crate::remedies::{ACCEPT_CHANGED_RESULTS, ASSUME_UNANSWERED, Gap};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The run after an abort [leaves the command out](crate::deployment::aborted), whatever its
@@ -87,6 +87,8 @@ pub(crate) enum StateFault {
          {ACCEPT_CHANGED_RESULTS}={program}"
     )]
     OtherResults { index: u64, program: ProgramId },
+    #[error("{0}")]
+    Unreplayable(Gap),
     #[error(
         "the log has begun with another initial state or `SCHEMA` than this program has, and \
          this replica has no copy of it: start it with the earlier one, or move its data \

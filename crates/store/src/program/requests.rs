@@ -48,9 +48,10 @@ fn print_members(members: &Members, progress: &[Progress]) {
             .as_ref()
             .map_or_else(|| format!("{} ?", replica.identity), Location::to_string);
         format!(
-            "{location} {life} {} behind={}",
+            "{location} {life} {} behind={}{}",
             replica.role.name(),
-            replica.behind.map_or("?".into(), |slots| slots.to_string())
+            replica.behind.map_or("?".into(), |slots| slots.to_string()),
+            replica.program.map_or(String::new(), |program| format!(" {program}"))
         )
     };
     println!("epoch {}", members.epoch);

@@ -71,14 +71,20 @@ impl<S: Replicated> InnerMachine for Machine<S> {
     fn time(&mut self, now: u64) {
         self.previous_time = std::mem::replace(&mut self.head.time, now);
         self.has_clock_moved = self.previous_time < now;
-        let has_ids = S::Executor::ANSWERS.0.is_some() || !self.head.completed.is_empty();
-        if self.has_clock_moved && has_ids {
-            let mut requests = self.requests.borrow_mut();
-            requests.retained.pass_time(now, !self.head.completed.is_empty());
-            self.head.completed.expire(now, &mut self.head.horizon, &mut requests.retained);
-            drop(requests);
-            self.publish_ids();
+        if !self.has_clock_moved
+            || S::Executor::ANSWERS.0.is_none() && self.head.completed.is_empty()
+        {
+            return;
         }
+
+        let mut requests = self.requests.borrow_mut();
+        requests.retained.pass_time(now, !self.head.completed.is_empty());
+        if self.head.horizon.is_none() && self.head.completed.is_empty() && !requests.has_attempts {
+            return requests.clock.note_log_time(now);
+        }
+        self.head.completed.expire(now, &mut self.head.horizon, &mut requests.retained);
+        drop(requests);
+        self.publish_ids();
     }
 
     fn clock_offset(&mut self, offset: i64) {
@@ -109,14 +115,14 @@ impl<S: Replicated> InnerMachine for Machine<S> {
 
     fn digest_job(&mut self) -> Option<DigestJob> {
         // Until the verdict, a repaired program has another state.
-        let is_exact = self.standstill().is_none() && self.lineage.fidelity() == Fidelity::Exact;
+        let is_exact = self.standstill().is_none() && self.lineage.is_exact();
         let job = is_exact.then(|| self.executor.digest())??;
         if S::Executor::IS_ON_DISK {
             return Some(job);
         }
 
         // Only equal programs have equal digests for equal states.
-        let program = pair(self.lineage.program().id.0, STATE_DIGEST_VERSION);
+        let program = pair(self.lineage.id.0, STATE_DIGEST_VERSION);
         let layout = Some(pair(program, self.lineage.term_number()));
         Some(Box::new(move || job().map(|digest| Digest { layout, ..digest })))
     }
@@ -170,7 +176,7 @@ impl<S: Replicated> InnerMachine for Machine<S> {
             }
             Milestone::Closed => {
                 self.end_run();
-                self.store_state();
+                self.close_records();
             }
         }
     }
@@ -179,12 +185,11 @@ impl<S: Replicated> InnerMachine for Machine<S> {
         self.end_inquiries().unwrap_or_else(|fault| self.fault.set(fault));
 
         // The program of the operator is the only one, so its state becomes the reference.
-        match (self.lineage.fidelity(), self.lineage.term()) {
-            (Fidelity::Spoiled(id), _) => self.fault.set(StateFault::ExecutedHere(id)),
-            (_, Some(term)) if self.lineage.unchecked() > 0 => {
-                self.warnings.results_unchecked(term.program, self.lineage.unchecked())
-            }
-            _ => {}
+        match (self.lineage.fidelity(), self.lineage.gap()) {
+            (Fidelity::Exact, _) => {}
+            (Fidelity::Replayed, _) if !self.lineage.has_consent => {}
+            (Fidelity::Replayed, _) => self.warnings.results_changed(self.last_command),
+            (_, gap) => self.fault.set(StateFault::Unreplayable(gap)),
         }
         self.lineage.install(None, self.last_command);
     }
@@ -211,19 +216,11 @@ impl<S: Replicated> InnerMachine for Machine<S> {
             fault.set(StateFault::AwaitsVerdict);
             return Arc::new(|_| false);
         }
-        if self.lineage.is_wrong() {
+        if !self.lineage.is_exact() {
             fault.set(StateFault::WrongState);
             return Arc::new(|_| false);
         }
-
-        let term = self.lineage.stored();
-        let mut head = Head { term, last_index: Some(self.last_command), ..self.head.clone() };
-        if !S::Executor::IS_ON_DISK {
-            head.completed.enclose(self.requests.borrow().retained.items());
-        }
-
-        let fault = if injected(Bug::FailedCopyStops) { self.fault.clone() } else { fault };
-        self.executor.writer(head, fault)
+        self.writer(fault)
     }
 
     fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
@@ -233,7 +230,7 @@ impl<S: Replicated> InnerMachine for Machine<S> {
     fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
         match self.executor.install(reader, self.slot) {
             Ok(head) => {
-                self.take_head(head);
+                self.take_head(head, false);
                 self.serve(Requests::answer_awaiting);
                 self.requests.borrow_mut().counters.snapshots += 1;
                 true
@@ -251,6 +248,11 @@ impl<S: Replicated> InnerMachine for Machine<S> {
         (self.slot, self.index) = (slot, first_index(slot));
         self.entries.enter_slot(slot);
         self.is_slot_timed = std::mem::take(&mut self.has_clock_moved);
+    }
+
+    #[inline]
+    fn leave_slot(&mut self) -> bool {
+        self.dealings.pending.is_some()
     }
 
     #[inline]
@@ -272,5 +274,21 @@ impl<S: Replicated> InnerMachine for Machine<S> {
 
     fn sync_own_storage(&mut self) {
         self.executor.sync().unwrap_or_else(|fault| self.fault.set(fault));
+    }
+}
+
+impl<S: Replicated> Machine<S> {
+    pub(super) fn stored_head(&self) -> Head {
+        let term = self.lineage.term().cloned();
+        let mut head = Head { term, last_index: Some(self.last_command), ..self.head.clone() };
+        if !S::Executor::IS_ON_DISK {
+            head.completed.enclose(self.requests.borrow().retained.items());
+        }
+        head
+    }
+
+    pub(super) fn writer(&self, fault: FaultCell) -> SnapshotWriter {
+        let fault = if injected(Bug::FailedCopyStops) { self.fault.clone() } else { fault };
+        self.executor.writer(self.stored_head(), fault)
     }
 }

@@ -15,20 +15,17 @@ mod backlog;
 mod burden;
 mod loan;
 
-use super::deployment::refusal_of;
 use super::{Machine, SharedRequests};
 use crate::activity::Activity;
 use crate::apply::executor::{Executor, Replicated};
 use crate::machine::digests::{DigestError, DigestJob};
 use crate::machine::founding::FoundingReport;
-use crate::machine::programs::{
-    Attestation, Deployment, Needs, ProgramReport, ProgramSurvey, Query, Reply,
-};
+use crate::machine::programs::{Deployment, Letter, Needs, Notice, ProgramReport, ProgramSurvey};
 use crate::machine::waivers::WaiverReport;
 use crate::machine::{FaultCell, InnerMachine, Milestone, Standstill, TurnStep};
 use crate::platform::environment::Environment;
 use crate::request::requests::Requests;
-use crate::state::command::Record;
+use crate::state::command::{Record, RecordKind};
 use crate::{Fault, Frozen, SnapshotReader, SnapshotWriter};
 use backlog::{Call, DeferredCalls, Outcome};
 use burden::Burden;
@@ -96,6 +93,8 @@ struct Keeper<S: Replicated> {
     executed: u64,
     /// The slot in which a deferred call has met a fault, until the replica knows.
     failed_slot: Option<u64>,
+    /// The current slot is deferred, and has a takeover.
+    has_takeover: bool,
     /// Those of the last review.
     needs: Needs,
     env: Environment,
@@ -206,6 +205,20 @@ impl<S: Replicated> Keeper<S> {
         self.failed_slot.take()
     }
 
+    fn note_install(&mut self) {
+        self.executed = self.settle().slot;
+        self.needs.lacks_state = false;
+        self.choose_thread(0, self.env.system.monotonic_time());
+    }
+
+    /// Makes a call of the deployment in its turn.
+    fn tell(&mut self, call: impl FnOnce(&mut dyn Deployment) + Send + 'static) {
+        match self.level() {
+            Some(machine) => call(machine),
+            None => self.backlog.push(Call::job(|machine| _ = machine.deployment().map(call))),
+        }
+    }
+
     /// Calls the machine after the backlog, in the worker. `None` if a fault or a panic comes first.
     fn promise<T: Send + 'static>(
         &mut self,
@@ -245,8 +258,9 @@ impl<S: Replicated> Lender<S> {
             slot_began: 0,
             executed: 0,
             failed_slot: None,
+            has_takeover: false,
             // Until its first review, the state may need its journals.
-            needs: Needs { is_undecided: true, ..Needs::default() },
+            needs: Needs { keeps_journals: true, ..Needs::default() },
             env,
         };
         Lender { keeper: RefCell::new(keeper), fault, activity }
@@ -270,7 +284,10 @@ impl<S: Replicated> InnerMachine for Lender<S> {
         let keeper = self.keeper.get_mut();
         match keeper.direct() {
             Some(machine) => machine.apply(command, answer),
-            None => keeper.backlog.push_record(command),
+            None => {
+                keeper.has_takeover |= command.first() == Some(&(RecordKind::Takeover as u8));
+                keeper.backlog.push_record(command);
+            }
         }
     }
 
@@ -295,18 +312,20 @@ impl<S: Replicated> InnerMachine for Lender<S> {
         }
     }
 
-    fn leave_slot(&mut self) {
+    fn leave_slot(&mut self) -> bool {
         let keeper = self.keeper.get_mut();
         if !keeper.is_deferring {
             let now = keeper.env.system.monotonic_time();
             keeper.executed += 1;
-            return keeper.choose_thread(now - keeper.slot_began, now);
+            keeper.choose_thread(now - keeper.slot_began, now);
+            return keeper.machine.as_mut().is_some_and(Machine::leave_slot);
         }
 
         keeper.backlog.push(Call::LeaveSlot);
         if keeper.backlog.bytes() as u64 > keeper.env.scaled(MAX_BACKLOG_BYTES) {
             keeper.settle();
         }
+        std::mem::take(&mut keeper.has_takeover)
     }
 
     #[inline]
@@ -373,12 +392,8 @@ impl<S: Replicated> InnerMachine for Lender<S> {
 
     fn adopt(&mut self, reader: Box<dyn SnapshotReader>) -> bool {
         let keeper = self.keeper.get_mut();
-        let machine = keeper.settle();
-        let is_complete = machine.adopt(reader);
-
-        keeper.executed = machine.slot;
-        keeper.needs.sources.clear();
-        keeper.choose_thread(0, keeper.env.system.monotonic_time());
+        let is_complete = keeper.settle().adopt(reader);
+        keeper.note_install();
         is_complete
     }
 
@@ -477,33 +492,37 @@ impl<S: Replicated> InnerMachine for Lender<S> {
 
 impl<S: Replicated> Deployment for Keeper<S> {
     /// A survey describes the replica after its last slot, so it waits behind that slot.
-    fn review(&mut self, survey: &ProgramSurvey<'_>) -> Needs {
+    fn review(&mut self, survey: ProgramSurvey) -> Needs {
         if let Some(machine) = self.level() {
             let needs = machine.review(survey);
             self.needs.follow(Some(needs));
         } else {
-            self.backlog.push(Call::review(survey));
+            self.backlog.push(Call::Review(survey.into()));
         }
         self.needs.report()
     }
 
-    fn ask(&mut self, send: &mut dyn FnMut(usize, Query<'_>)) {
-        self.machine.iter_mut().for_each(|machine| machine.ask(send));
+    fn hear(&mut self, notice: Notice) {
+        self.tell(move |machine| machine.hear(notice));
     }
 
-    fn attest(&self, position: u64) -> Option<Attestation> {
-        self.machine.as_ref()?.attest(position)
+    fn send(&mut self, is_closing: bool, send: &mut dyn FnMut(Letter)) {
+        self.machine.iter_mut().for_each(|machine| machine.send(is_closing, send));
     }
 
-    fn try_command(&self, command: &[u8]) -> Option<String> {
-        refusal_of::<S>(command)
-    }
-
-    fn hear(&mut self, reply: Reply<'_>) {
-        match self.level() {
-            Some(machine) => machine.hear(reply),
-            None => self.backlog.push(Call::hear(reply)),
+    fn end_takeover(&mut self, head: Option<Vec<u8>>) {
+        // The copy of a large state must not keep this replica from voting.
+        let end = move |machine: &mut dyn Deployment| machine.end_takeover(head);
+        match self.direct() {
+            Some(machine) => end(machine),
+            None => self.backlog.push(Call::job(|machine| _ = machine.deployment().map(end))),
         }
+    }
+
+    fn replace(&mut self, slot: u64, reader: Box<dyn SnapshotReader>) -> bool {
+        let is_replaced = self.settle().replace(slot, reader);
+        self.note_install();
+        is_replaced
     }
 
     fn may_have_wrong_state(&self) -> bool {

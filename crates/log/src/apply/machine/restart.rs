@@ -1,17 +1,15 @@
 //! What a run leaves in its data directory for the next one, and how the next one uses that during
-//! its replay. For example, a new program reaches the index of the last orderly stop, and takes the
-//! state from then.
+//! its replay. For example, a new program reaches the index of the stored state, and takes
+//! that state.
 
 use super::Machine;
+use crate::apply::entries::first_index;
 use crate::apply::executor::{Executor, Replicated};
-use crate::deployment::lineage::Fidelity;
 use crate::deployment::panics::Doubts;
 use crate::deployment::progress::ProgressFile;
 use crate::deployment::stopped::{Description, Stopped};
-use crate::injected_bug::{Bug, injected};
+use crate::machine::InnerMachine;
 use crate::machine::digests::Digest;
-use crate::machine::programs::{Attestation, Rank};
-use crate::machine::{FaultCell, InnerMachine};
 use crate::note::Notes;
 use crate::note::earlier_digest::EarlierDigest;
 use crate::program_id::ProgramId;
@@ -45,18 +43,12 @@ impl Records {
             || self.earlier.is_pending()
     }
 
-    /// The machine has installed a state with all records up to this index. Returns the stored
-    /// attestation if it is no longer ahead.
-    pub(super) fn skip_to(&mut self, index: u64) -> Option<Attestation> {
+    /// The machine has installed a state with all records up to this index.
+    pub(super) fn skip_to(&mut self, index: u64, is_stored: bool) {
         self.stopped.pass(index);
         self.earlier.pass(index);
-        self.progress.pass(index)
-    }
-
-    /// The state of the last stop gives way to a snapshot that has it, or that needs its space.
-    pub(super) fn review_space(&mut self, covered: u64, lacks_space: bool) {
-        self.covered = covered;
-        self.stopped.discard_before(if lacks_space { u64::MAX } else { covered });
+        self.progress.pass(index);
+        self.covered = if is_stored { index } else { self.covered };
     }
 
     fn end_replay(&mut self, may_die: bool) {
@@ -78,19 +70,27 @@ impl<S: Replicated> Machine<S> {
 
         // The earlier run may have executed a command that the log has left out afterwards.
         let mut open = self.head.panics.open.iter();
-        if !self.skips.is_empty() || open.any(|command| self.previewed.is_void(*command)) {
+        let has_skipped = self.skips.range(..=self.index).next().is_some();
+        if has_skipped || open.any(|command| self.previewed.is_void(*command)) {
             return Ok(());
-        }
-
-        if let Some(expected) = earlier
-            && self.digest_like(&expected).is_some_and(|found| found.contradicts(&expected))
-        {
-            self.refuse_results()?;
         }
         if let Some(stopped) = stopped {
             self.resume_from(&stopped)?;
         }
-        attested.filter(|_| !is_overruled).map_or(Ok(()), |attested| self.check_answers(attested))
+
+        // Data of earlier releases may have no stored state. They have left digests instead.
+        let has_other_state = earlier.is_some_and(|expected| {
+            self.digest_like(&expected).is_some_and(|found| found.contradicts(&expected))
+        });
+        let has_other_answers = attested
+            .is_some_and(|it| !is_overruled && self.lineage.contradicts(it, self.last_command));
+        if (has_other_state || has_other_answers) && !self.lineage.has_consent {
+            return Err(StateFault::OtherResults { index: self.index, program: self.lineage.id });
+        }
+        if has_other_state {
+            self.warnings.results_changed(self.index);
+        }
+        Ok(())
     }
 
     /// The digest of the state, without the fields that were added since that one was computed.
@@ -98,100 +98,55 @@ impl<S: Replicated> Machine<S> {
         self.executor.digest_within(&earlier.fields)
     }
 
-    fn refuse_results(&self) -> Result<(), StateFault> {
-        let program = self.lineage.program();
-        if !program.accepts_changes {
-            return Err(StateFault::OtherResults { index: self.index, program: program.id });
-        }
-
-        self.warnings.results_changed(self.index);
-        Ok(())
+    /// The index of a stored state that the machine has not reached, and will take.
+    pub(super) fn stored_ahead(&self) -> Option<u64> {
+        let index = self.records.as_ref()?.stopped.ahead()?;
+        self.skips.range(..=index).next().is_none().then_some(index)
     }
 
-    pub(super) fn check_answers(&mut self, stored: Attestation) -> Result<(), StateFault> {
-        let are_equal = self.lineage.matches(stored, self.last_command);
-        if are_equal != Some(false) || injected(Bug::ReplayUnchecked) {
-            return Ok(());
-        }
-        if !self.lineage.has_reference_program() {
-            return self.refuse_results();
-        }
-
-        // `apply` depends on more than its arguments, or the state was from another lineage.
-        self.warnings.replay_differs(self.index);
-        self.lineage.distrust();
-        self.dealings.forget_state();
-        self.follow_lineage();
-        Ok(())
+    /// Whether a restart would find an exact state with this index, whatever its program.
+    pub(super) fn has_stored(&self, index: u64) -> bool {
+        let covers = |records: &Records| index <= records.covered.max(records.stopped.index());
+        self.records.as_ref().map_or(self.lineage.is_exact(), covers)
     }
 
-    /// The replay has come to the last orderly stop.
+    /// The replay has come to the stored state. An equal own one keeps the parts that serde skips.
     fn resume_from(&mut self, stopped: &Description) -> Result<(), StateFault> {
-        let program = self.lineage.program();
-        let is_same_program = stopped.program == program.id;
-        let is_exact = self.lineage.fidelity() == Fidelity::Exact;
-        let may_have_spoken = !self.is_replaying && self.standstill().is_some();
-        if stopped.way_back == Some(program.id) && !is_exact || may_have_spoken {
-            return Ok(());
-        }
-
-        let replayed = self.digest_like(&stopped.digest);
-        let is_equal = replayed.as_ref().is_some_and(|it| it.value == stopped.digest.value)
-            && self.lineage.answers() == stopped.answers
-            && self.standstill().is_none();
-        if program.accepts_changes && !is_same_program {
-            return if is_equal { Ok(()) } else { self.refuse_results() };
-        }
-        if is_same_program && is_exact && is_equal {
-            return Ok(());
-        }
-
-        if !self.install_stopped(stopped.index) {
-            return Ok(());
-        }
-        // Both digests are of the types of this program, so only values can make them differ.
-        let stored = self.digest_like(&stopped.digest);
-        if replayed.zip(stored).is_none_or(|(replayed, stored)| replayed.value == stored.value) {
-            return Ok(());
-        }
-
-        // No other member will compare its answers with this program's, so this is the only check.
-        if stopped.members == 1 && !is_same_program {
-            return self.refuse_results();
-        }
-        self.warnings.replay_differs(self.index);
-        Ok(())
-    }
-
-    /// Returns false if the replayed state stays: because this program cannot read the stored one,
-    /// or after a rollback has replayed more exactly than that was known.
-    fn install_stopped(&mut self, index: u64) -> bool {
-        let mut reader = self.executor.reader();
-        if !self.records.as_ref().is_some_and(|it| it.stopped.read(index, &mut *reader)) {
-            return false;
-        }
-
-        let is_authority = self.lineage.is_authority();
-        let is_better = |head: &super::Head| {
-            !is_authority || head.term.as_ref().is_none_or(|term| term.is_exact())
+        let is_exact = self.lineage.is_exact();
+        let is_equal = || {
+            stopped.program != self.lineage.id
+                || self
+                    .digest_like(&stopped.digest)
+                    .is_some_and(|it| it.value == stopped.digest.value)
         };
+        let is_kept = match self.standstill() {
+            None => is_exact && is_equal(),
+            // This run may have spoken in the inquiry.
+            Some(_) => !self.is_replaying,
+        };
+        if is_kept {
+            return Ok(());
+        }
+
+        let mut reader = self.executor.reader();
+        let mut put = |part: &[u8]| _ = reader.put(part);
+        if !self.records.as_mut().is_some_and(|records| records.stopped.read(&mut put)) {
+            return Ok(());
+        }
+        let is_better =
+            |head: &super::Head| !is_exact || head.term.as_ref().is_none_or(|it| it.is_exact());
         let outer = self.activity.suspend();
         let installed = self.executor.install_if(reader, &is_better);
         self.activity.resume(outer);
-        let Some(mut head) = installed else { return false };
+        let Some(head) = installed.or_else(|it| if is_exact { Ok(None) } else { Err(it) })? else {
+            return Ok(());
+        };
 
         // The stored state has a verdict on every command, and this run has not spoken yet.
         let doubts = std::mem::take::<Doubts>(&mut self.requests.borrow_mut().doubts);
         self.last_command = head.last_index.unwrap_or(self.last_command);
-        if !doubts.is_empty() {
-            self.entries.skip_to(self.last_command);
-        }
-
-        self.lineage.install(head.term.take(), self.last_command);
-        self.dealings.forget_state();
-        self.set_head(head);
-        self.follow_lineage();
-        true
+        self.set_head(head, doubts.is_empty());
+        Ok(())
     }
 
     /// The data directory may be written from now on.
@@ -200,32 +155,56 @@ impl<S: Replicated> Machine<S> {
         self.has_exceptions = true;
         if let Some(records) = &mut self.records {
             records.end_replay(self.env.system.may_abort());
-            self.lineage.end_replay(records.progress.recorded());
         }
         self.record_progress();
     }
 
     /// The replica stops by itself, with or without an error.
     pub(super) fn end_run(&mut self) {
-        self.records.iter_mut().for_each(|records| records.progress.close());
+        if let Some(records) = &mut self.records {
+            records.progress.close();
+            records.stopped.collect(true, 0);
+        }
         self.record_progress();
     }
 
-    /// Stores how far the reference program has come, as far as this replica knows.
+    /// Stores how far this replica has come as an authority.
     pub(super) fn record_progress(&mut self) {
         let Some(Records { progress, .. }) = &mut self.records else { return };
         let requests = self.requests.borrow();
 
-        let attestation = if self.lineage.is_authority() {
+        if self.lineage.is_authority() && !self.is_replaying {
             progress.note_authority(requests.incarnation);
             // After a fault, the state may have a part of a record.
-            let is_settled = requests.doubts.is_empty() && self.fault.get().is_none();
-            is_settled.then(|| self.lineage.attestation(self.last_command))
-        } else {
-            self.lineage.reached()
-        };
-        attestation.inspect(|attestation| progress.attest(*attestation));
-        progress.store();
+            if requests.doubts.is_empty() && self.fault.get().is_none() {
+                progress.attest(self.lineage.attestation(self.last_command));
+            }
+            self.lineage.was_closed = false;
+        }
+        progress.set_closed(self.lineage.was_closed);
+    }
+
+    /// Stores the state if it is idle, or if a new program waits for that.
+    pub(super) fn review_records(&mut self, now: u64) {
+        self.record_progress();
+        let base = self.lineage.base(self.last_command);
+        let survey = &self.dealings.survey;
+        let Some(records) = &mut self.records else { return };
+        records.progress.note_health(survey.is_ready, self.index, now);
+        records.stopped.collect(false, now);
+        records.covered = records.covered.max(first_index(survey.stored_slots));
+
+        // On a full disk it gives way, unless a snapshot has yet to replace another program's journals.
+        let gives_way = survey.lacks_space
+            && self.lineage.is_authority()
+            && records.covered >= self.lineage.term_number();
+        records.stopped.discard_before(if gives_way { u64::MAX } else { records.covered });
+
+        let is_urgent = self.dealings.unstored.is_some();
+        let is_due = records.stopped.is_due(base, is_urgent, now);
+        if is_due && !survey.is_storing && (is_urgent || !survey.lacks_space) {
+            self.store_state();
+        }
     }
 
     /// Stops before a command in which the last runs have died, or records that it begins.
@@ -250,31 +229,34 @@ impl<S: Replicated> Machine<S> {
     }
 
     /// The replica stops in an orderly way.
-    pub(super) fn store_state(&mut self) {
-        let index = self.lineage.position(self.last_command);
-        let program = self.lineage.program().id;
-        let is_known = self.lineage.rank() >= Rank::Compared && self.standstill().is_none();
-        let is_new = |it: &&Records| index > it.covered && !it.stopped.has(index, program);
-        let Some(records) = self.records.as_ref().filter(is_new) else { return };
-        if S::Executor::IS_ON_DISK || !is_known || records.stopped.ahead().is_some() {
+    pub(super) fn close_records(&mut self) {
+        self.store_state();
+        self.records.iter_mut().for_each(|records| records.stopped.collect(true, 0));
+
+        let is_closed = self.has_stored(self.lineage.base(self.last_command));
+        self.records.iter_mut().for_each(|records| records.progress.set_closed(is_closed));
+    }
+
+    /// Begins to store an exact state, unless the disk has it.
+    fn store_state(&mut self) {
+        let is_known = self.lineage.is_exact() && self.standstill().is_none();
+        let is_new = !self.has_stored(self.lineage.base(self.last_command));
+        if S::Executor::IS_ON_DISK || !is_known || !is_new || self.stored_ahead().is_some() {
             return;
         }
 
+        let index = self.lineage.position(self.last_command);
+        let description =
+            Description { index, program: self.lineage.id, digest: Digest::new(None, 0) };
+        let head = self.stored_head();
         // A state that panics here is not stored, as after a crash.
-        let fault = FaultCell::default();
-        let frozen = catch_unwind(AssertUnwindSafe(|| self.reporting_writer(fault.clone())));
-        let digest = self.executor.digest_within(&Default::default());
-        let (Ok(state), Some(digest)) = (frozen, digest) else { return };
+        let freeze =
+            || catch_unwind(AssertUnwindSafe(|| self.executor.freeze(head.clone()))).ok()?;
 
-        let now = self.env.system.unix_time();
-        let description = Description {
-            index,
-            program,
-            members: self.dealings.members,
-            answers: self.lineage.answers(),
-            digest,
-            way_back: self.lineage.term().and_then(|term| term.way_back(now)),
-        };
-        records.stopped.write(&description, &state, || fault.reason());
+        let outer = self.activity.suspend();
+        self.records
+            .iter_mut()
+            .for_each(|it| it.stopped.start(&self.env, description.clone(), &freeze));
+        self.activity.resume(outer);
     }
 }

@@ -5,6 +5,7 @@ use super::Machine;
 use crate::apply::executor::{Executor, Replicated};
 use crate::apply::head::Head;
 use crate::deployment::panics::{Doubts, Finding, Verdict};
+use crate::encoding::{Format, command_format};
 use crate::injected_bug::{Bug, injected};
 use crate::request::error::Error;
 use crate::state::command::CommandId;
@@ -24,7 +25,7 @@ pub(super) enum Cause {
 impl<S: Replicated> Machine<S> {
     /// The error of a command that is not to be executed.
     #[cold]
-    pub(super) fn leave_out(&mut self, id: CommandId, needs_verdict: bool) -> Option<Error> {
+    pub(super) fn leave_out(&mut self, id: CommandId, command: &[u8]) -> Option<Error> {
         if let Some(is_met) = self.skips.get_mut(&self.index) {
             *is_met = true;
             self.warnings.skipped(self.index);
@@ -40,7 +41,7 @@ impl<S: Replicated> Machine<S> {
         } else {
             return None;
         };
-        self.note_panic(id, message, needs_verdict, cause);
+        self.note_panic(id, message, command, cause);
         Some(Error::Panicked(message.into()))
     }
 
@@ -55,7 +56,7 @@ impl<S: Replicated> Machine<S> {
     }
 
     /// Whether the current command has panicked at an authority, and no run has recorded the opposite.
-    fn is_reference_panic(&self, cause: Cause) -> bool {
+    pub(super) fn is_reference_panic(&self, cause: Cause) -> bool {
         let progress = self.records.as_ref().map(|records| &records.progress);
         let victim = self.aborted.as_ref().and_then(|aborted| aborted.victim(self.index));
         let was_authority = match cause {
@@ -70,7 +71,7 @@ impl<S: Replicated> Machine<S> {
 
     /// Whether the current command has aborted an earlier run. If the directory cannot record that
     /// it is finished, it is executed again.
-    fn has_aborted(&mut self, id: CommandId) -> bool {
+    pub(super) fn has_aborted(&mut self, id: CommandId) -> bool {
         let Some(aborted) = &mut self.aborted else { return false };
         let finished = match aborted.meet(self.index, id) {
             Ok(false) => return false,
@@ -101,13 +102,14 @@ impl<S: Replicated> Machine<S> {
         &mut self,
         id: CommandId,
         message: &str,
-        needs_verdict: bool,
+        command: &[u8],
         cause: Cause,
     ) {
         self.head.panicked += 1;
         self.requests.borrow_mut().counters.panicked += 1;
         self.warnings.panicked(id, message);
-        if !needs_verdict || injected(Bug::PanicUnrecorded) {
+        // The log has no verdicts on commands in format 1: a member may not have known verdicts.
+        if !matches!(command_format(command), Ok(Format::Cbor)) || injected(Bug::PanicUnrecorded) {
             return;
         }
 
@@ -144,6 +146,10 @@ impl<S: Replicated> Machine<S> {
                 self.requests.borrow_mut().doubts.inquiries.note_vouch(id, run);
                 return Ok(());
             }
+            Verdict::Executed if has_panicked && !self.lineage.is_exact() => {
+                self.dealings.has_doubtful_entries = true;
+                self.discard(None);
+            }
             Verdict::Executed if has_panicked => {
                 self.retry_aborted();
                 return Err(StateFault::PanicsHere(id));
@@ -163,19 +169,26 @@ impl<S: Replicated> Machine<S> {
     }
 
     fn hear_doubt(&mut self, speaker: u64, id: CommandId) {
+        let is_new = !self.requests.borrow().doubts.inquiries.contains(id);
+        if is_new && !self.lineage.is_exact() {
+            // A cache has no say. It only helps the authorities to a majority.
+            self.dealings.has_doubtful_entries = true;
+            self.discard(Some("a command has panicked in another program"));
+            if self.lineage.has_withheld(id) && !self.previewed.is_void(id) {
+                self.requests.borrow_mut().put_doubt(id);
+            }
+            return;
+        }
+
         let mut requests = self.requests.borrow_mut();
-        let is_new = !requests.doubts.inquiries.contains(id);
         if is_new {
-            let is_revocable = if self.lineage.term().is_some() {
-                // An authority withholds nothing: what it has executed counts.
-                self.lineage.has_withheld(id)
-            } else {
-                // Only the proposer shows that the command is new. An old one may have been read.
-                speaker == id.incarnation
-                    && requests.was_ready
-                    && self.executor.can_revoke(id, requests.answers)
-                    && self.entries.withhold(id)
-            };
+            // An authority withholds nothing. Without one, only the proposer shows that the command
+            // is new: an old one may have been read.
+            let is_revocable = self.lineage.term().is_none()
+                && speaker == id.incarnation
+                && requests.was_ready
+                && self.executor.can_revoke(id, requests.answers)
+                && self.entries.withhold(id);
             let finding = if is_revocable { Finding::Revocable } else { Finding::Final };
             requests.doubts.inquiries.open(id, finding);
         }
@@ -203,10 +216,7 @@ impl<S: Replicated> Machine<S> {
     fn undo(&mut self, id: CommandId) -> Result<(), StateFault> {
         if self.lineage.is_dependent() {
             // An authority has the state without it.
-            self.requests.borrow_mut().drop_answers();
-            self.lineage.spoil(id);
-            self.dealings.forget_state();
-            self.follow_lineage();
+            self.discard(None);
             return Ok(());
         }
 
@@ -235,15 +245,16 @@ impl<S: Replicated> Machine<S> {
 
         // That state has executed the command. The `Doubt` of this run may still be under way, so it
         // has to go on holding its answers back.
-        let unsettled = earlier.inquiries.commands();
+        let unsettled = earlier.inquiries.commands().filter(|id| !head.panics.open.contains(id));
         for id in unsettled.filter(|id| !head.panics.settled.contains_key(id)) {
             doubts.inquiries.open(id, Finding::Final);
         }
 
-        // Only an earlier release copies a state without a verdict, and would leave these out.
+        // The state at a takeover, or of an earlier release, has left these out without a verdict.
         for id in &head.panics.open {
             let proposer = self.head.proposers.get(&id.incarnation);
-            let was_executed = proposer.is_some_and(|proposer| proposer.last >= id.number)
+            let was_executed = self.lineage.is_exact()
+                && proposer.is_some_and(|proposer| proposer.last >= id.number)
                 && !self.head.panics.open.contains(id);
             let finding = if was_executed { Finding::Final } else { Finding::Unanswered };
             doubts.inquiries.open(*id, finding);

@@ -1,19 +1,15 @@
-//! Which replica takes over, and when. For example, the last member with the old program is stopped,
-//! and the two with the new one lose their authority: one of them becomes it.
+//! When the reference program changes. For example, the second of three members starts with a new
+//! program, and the third hands over to it.
 //!
-//! A replica bids only if no authority can confirm a majority of the members, and leaves the turn to
-//! one whose state is better known. These rules keep takeovers rare and well-founded. Any takeover is
-//! safe in the sense of the model: all replicas follow the first one in the log.
+//! A hand-over is safe at any time: it changes no state. These rules only keep it rare, and keep a
+//! replayed state from becoming the reference while an exact one can be had.
 
-use super::{Fidelity, Lineage};
-use crate::machine::programs::{Peer, ProgramSurvey, Rank};
+use super::Lineage;
+use crate::machine::programs::{ProgramReport, ProgramSurvey, Rank};
+use crate::program_id::ProgramId;
 use heardof_node::lineage::is_majority;
 
-/// These count in milliseconds. A replica is not ready after so long without a confirmation.
-const OVERDUE: u64 = 2000;
-/// Then the authorities count as gone, although they answer heartbeats.
-const STALL_TIMEOUT: u64 = 5000;
-/// So long a replica waits for the first report of a member in a new term, which may be its authority.
+/// So many milliseconds a replica waits for the report of a member that may be an authority by now.
 const REPORT_TIMEOUT: u64 = 2000;
 /// So long it waits for a member that may have a better state.
 const PATIENCE: u64 = 10_000;
@@ -21,93 +17,100 @@ const PATIENCE: u64 = 10_000;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Decision {
     Wait,
-    TakeOver,
-    /// The state is wrong, and nobody can replace it.
+    HandOver(ProgramId),
+    /// The own state is to become the reference, although it is not exact.
+    Adopt,
+    /// All members answer, and none has a state that may count.
     GiveUp,
 }
 
 #[derive(Default)]
 pub(crate) struct Succession {
-    /// The oldest unconfirmed position, and since when it is that.
-    waiting: Option<(u64, u64)>,
-    /// The term in which a majority lacks an authority, and since when.
+    /// The term without an authority, and since when it has none.
     vacancy: Option<(u64, u64)>,
 }
 
+/// The program of a majority of the members, among these reports. Release 0.1.7 cannot be handed one.
+pub(crate) fn common_program<'a>(
+    reports: impl Iterator<Item = &'a ProgramReport> + Clone,
+    members: usize,
+) -> Option<ProgramId> {
+    let mut ids = reports.filter(|it| it.details.is_some()).map(|it| it.status.id);
+    let all = ids.clone();
+    ids.find(|id| is_majority(all.clone().filter(|other| other == id).count(), members))
+}
+
 impl Succession {
-    /// `question` is the oldest position that waits for an authority.
-    pub(crate) fn note_wait(&mut self, question: Option<u64>, now: u64) {
-        self.waiting.take_if(|(position, _)| Some(*position) != question);
-        self.waiting = self.waiting.or(question.map(|position| (position, now)));
-    }
-
-    pub(crate) fn is_overdue(&self, now: u64) -> bool {
-        self.waited(now) > OVERDUE
-    }
-
-    fn waited(&self, now: u64) -> u64 {
-        self.waiting.map_or(0, |(_, since)| now.saturating_sub(since))
-    }
-
+    /// `is_awaited`: commands of this replica wait.
     pub(crate) fn review(
         &mut self,
         lineage: &Lineage,
-        survey: &ProgramSurvey<'_>,
+        (own, survey): (&ProgramReport, &ProgramSurvey),
+        is_awaited: bool,
         now: u64,
     ) -> Decision {
-        let may_propose = survey.is_member && survey.is_serving;
-        if !may_propose || !self.is_vacant(lineage, survey, now) {
-            self.vacancy = None;
+        let peers = survey.peers.iter().map(|peer| &peer.report);
+        let all = peers.clone().chain([own]);
+        let is_complete = survey.peers.len() + 1 >= survey.members;
+        let is_vacant = !all.clone().any(|it| it.is_authority_since(own.term));
+        let may_propose =
+            survey.is_member && survey.is_serving && peers.clone().all(|it| it.term <= own.term);
+
+        self.vacancy.take_if(|(term, _)| *term != own.term || !is_vacant || !may_propose);
+        if !may_propose || !is_vacant && !lineage.is_authority() {
             return Decision::Wait;
         }
+        if lineage.is_authority() {
+            let readers = all.clone().filter(|it| it.details.is_some_and(|it| it.has_joined));
+            let successor = common_program(readers, survey.members).filter(|id| *id != lineage.id);
+            // The rules of release 0.1.7 end when no member has it any more.
+            let is_outdated = lineage.term().is_some_and(|term| term.is_earlier())
+                && is_complete
+                && all.clone().all(|it| it.details.is_some());
+            let next = successor.or(is_outdated.then_some(lineage.id));
+            return next.map_or(Decision::Wait, Decision::HandOver);
+        }
 
-        let term = lineage.term_number();
-        self.vacancy.take_if(|(vacant, _)| *vacant != term);
-        let (_, since) = *self.vacancy.get_or_insert((term, now));
-        let waited = now.saturating_sub(since);
+        let waited = now.saturating_sub(self.vacancy.get_or_insert((own.term, now)).1);
         let is_patient = waited < PATIENCE;
-
-        let program = lineage.program();
-        let mut reports = survey.peers.iter().map(|peer| peer.report);
+        let common = common_program(all.clone(), survey.members);
         if lineage.term().is_none() {
-            // The first reference is the most common program.
-            let count = |id| reports.clone().filter(|report| report.id == id).count();
-            let is_rarer = reports.clone().any(|report| count(report.id) > count(program.id) + 1);
-
             // An algorithm may elect whoever has the first request. That is to be the first member,
             // which clients know as the leader.
-            let yields =
-                waited < REPORT_TIMEOUT && survey.peers.iter().any(|it| it.who < survey.me);
-            let waits = yields || is_rarer && is_patient;
-            return if waits { Decision::Wait } else { Decision::TakeOver };
+            let is_first = survey.peers.iter().all(|peer| peer.who > survey.me);
+            let is_due = is_first || is_awaited || waited >= REPORT_TIMEOUT;
+            let first = Decision::HandOver(common.unwrap_or(lineage.id));
+            return if is_due { first } else { Decision::Wait };
         }
 
-        let is_better = |rank| rank > lineage.rank() && rank != Rank::Authority;
-        let may_be_better = reports.clone().any(|report| is_better(report.rank))
-            || lineage.rank() < Rank::Compared && survey.peers.len() + 1 < survey.members;
+        // A member with the reference program becomes an authority as soon as it has the state.
+        let has_heir = all.clone().any(|it| Some(it.status.id) == lineage.reference());
+        let gives =
+            |it: &ProgramReport| it.rank >= Rank::Exact || it.rank == Rank::Predecessor && has_heir;
+        let has_source = peers.clone().any(|it| gives(it) && it.base() >= own.base());
+        let is_outdated = waited < REPORT_TIMEOUT && peers.clone().any(|it| it.term < own.term);
+        let is_better = |it: &ProgramReport| {
+            it.base() > own.base() || it.base() == own.base() && it.rank > lineage.rank()
+        };
 
-        let is_outdated = waited < REPORT_TIMEOUT && reports.clone().any(|it| it.term < term);
-        let is_refuted = reports.any(|it| it.id == program.id && it.rank == Rank::Differs);
-        match lineage.fidelity() {
-            _ if is_outdated || may_be_better && is_patient => Decision::Wait,
-            Fidelity::Spoiled(_) => Decision::GiveUp,
-            Fidelity::Differs(_) => Decision::Wait,
-            _ if is_refuted && !program.accepts_changes => Decision::Wait,
-            _ => Decision::TakeOver,
+        match (lineage.rank(), common) {
+            _ if is_outdated || own.rank == Rank::Exact && !lineage.is_exact() => Decision::Wait,
+            (Rank::Exact, Some(id)) if Some(id) != lineage.reference() => Decision::HandOver(id),
+            (Rank::Exact, _) if has_heir || !is_complete && is_patient => Decision::Wait,
+            (Rank::Exact, _) => Decision::HandOver(lineage.id),
+            _ if has_source || gives(own) => Decision::Wait,
+            (Rank::Compared, _) if !lineage.has_consent => Decision::Adopt,
+            (Rank::Compared | Rank::Replayed, _) => {
+                let may_be_better = !is_complete || peers.clone().any(is_better);
+                if may_be_better && is_patient { Decision::Wait } else { Decision::Adopt }
+            }
+            _ if peers.clone().any(|it| matches!(it.rank, Rank::Replayed | Rank::Compared)) => {
+                Decision::Wait
+            }
+            _ if is_complete && (waited >= REPORT_TIMEOUT || survey.members == 1) => {
+                Decision::GiveUp
+            }
+            _ => Decision::Wait,
         }
-    }
-
-    fn is_vacant(&self, lineage: &Lineage, survey: &ProgramSurvey<'_>, now: u64) -> bool {
-        let term = lineage.term_number();
-        let is_authority = |peer: &&Peer| peer.report.is_authority_since(term);
-        let authorities = survey.peers.iter().filter(is_authority).count();
-
-        let is_behind = survey.peers.iter().any(|peer| peer.report.term > term);
-        let is_stalled = self.waited(now) > STALL_TIMEOUT;
-        let dependents = 1 + survey.peers.len() - authorities;
-        !lineage.is_authority()
-            && !is_behind
-            && (authorities == 0 || is_stalled)
-            && is_majority(dependents, survey.members)
     }
 }

@@ -10,6 +10,7 @@ use crate::machine::InnerMachine;
 use crate::message::Message;
 use crate::platform::environment::Environment;
 use crate::platform::network::Network;
+use crate::server::programs::Gift;
 use crate::server::transfer::{SILENT, STALL_TIMEOUT, StateSender, StateSource};
 use crate::server::{Protocol, Server};
 use heardof_net::ClientId;
@@ -45,7 +46,7 @@ pub(crate) struct Streams {
 struct Stream {
     source: StateSource,
     is_shared: bool,
-    /// The term in which this replica was an authority when it froze the state.
+    /// The term of the programs in which this replica has frozen the state.
     term: Option<u64>,
     senders: Vec<StateSender>,
     /// When a receiver last asked for something, took something, or waited for the writer.
@@ -54,18 +55,7 @@ struct Stream {
     kept_until: u64,
 }
 
-/// A request for the state of an authority of this term, with at least so many slots.
-#[derive(Clone, Copy)]
-pub(crate) struct Exact {
-    pub(crate) term: u64,
-    pub(crate) slot: u64,
-}
-
 impl Stream {
-    fn satisfies(&self, exact: Exact) -> bool {
-        self.term == Some(exact.term) && self.source.slot >= exact.slot
-    }
-
     fn is_unfinished(&self) -> bool {
         self.senders.iter().any(|sender| !sender.has_sent_all())
     }
@@ -194,26 +184,26 @@ impl Streams {
 
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Offers a state that is frozen already if the log goes on from there, or else the present
-    /// one. `resumed` is the id of the state that the receiver has in part.
-    pub(crate) fn offer_stream(
-        &mut self,
-        to: ClientId,
-        resumed: Option<u64>,
-        exact: Option<Exact>,
-    ) {
+    /// one. `resumed` is the id of the state that the receiver has in part. It needs `min_slots`.
+    pub(crate) fn offer_stream(&mut self, to: ClientId, resumed: Option<u64>, min_slots: u64) {
         // A copy would give this state a majority.
         if self.replica.dispute().is_some() {
             let refusal = Message::NoCopy(b"no majority shares its state");
             return self.connections.send(to, &refusal);
         }
 
-        let term = self.term_as_authority();
+        let gift = self.gift();
+        if let Gift::Nothing = gift {
+            return self.connections.send(to, &Message::NoCopy(b"its state is only a cache"));
+        }
+
+        let term = self.replica.machine().program().map(|own| own.term);
         let Server { outgoing, replica, now, env, connections, .. } = self;
         let Streams { streams, offered, refusal, .. } = &mut outgoing.streams;
         let own = [resumed, offered.get(&to).copied()];
         let is_available = |stream: &Stream| {
             (stream.is_shared || own.contains(&Some(stream.source.id)))
-                && exact.is_none_or(|exact| stream.satisfies(exact))
+                && (min_slots == 0 || stream.term == term && stream.source.slot >= min_slots)
         };
         let mut found = streams.iter().position(is_available).map(|at| streams.remove(at));
         let is_continued = |StateSource { slot, .. }: &StateSource| {
@@ -227,7 +217,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 return connections.out.push((to, message.clone()));
             }
             (None, _) => Stream {
-                source: StateSource::new(replica, env.system.random()),
+                source: match gift {
+                    Gift::Bequest(bequest) => StateSource::of_bequest(bequest, env.system.random()),
+                    _ => StateSource::new(replica, env.system.random()),
+                },
                 is_shared: !replica.has_own_storage() || injected(Bug::ViewShared),
                 term,
                 senders: vec![],

@@ -5,7 +5,6 @@ use crate::encoding::Layout;
 use heardof_core::value::digest_bytes;
 use serde::ser::{self, Serialize, Serializer};
 use std::any::type_name;
-use std::collections::BTreeSet;
 use std::fmt::Error;
 
 /// The layout has the fields down to this depth. A recursive type has ever more paths.
@@ -21,8 +20,6 @@ pub(super) struct Walk<'a> {
     pub(super) layout: Option<&'a mut Layout>,
     /// Fields that this layout lacks count as empty.
     pub(super) known: Option<&'a Layout>,
-    /// Collects the places of the variants, and of the fields that have a value.
-    pub(super) words: Option<BTreeSet<u64>>,
     /// Collects the empty fields at the ends of structs, the last ones first.
     pub(super) empty_ends: Option<Vec<u64>>,
     /// Those of them that the positional hash leaves out.
@@ -166,12 +163,6 @@ impl<'w, 'a> Place<'w, 'a> {
         }
     }
 
-    fn note_word(&mut self, name: u64) {
-        if let Some(words) = &mut self.walk.words {
-            words.insert(pair(self.path, name));
-        }
-    }
-
     fn parts(self, kind: Kind) -> Parts<'w, 'a> {
         Parts {
             place: self,
@@ -188,7 +179,6 @@ impl<'w, 'a> Place<'w, 'a> {
         let name = text(name);
         // Another name at this index shows that a variant was renamed.
         self.child(!u64::from(index)).note(name, true);
-        self.note_word(name);
         self.path = pair(self.path, name);
 
         let parts = self.parts(kind);
@@ -261,9 +251,6 @@ impl Parts<'_, '_> {
         // Only the tag of an enum has this type. The following fields depend on it.
         if type_name == "str" {
             self.place.path = pair(self.place.path, value.exact);
-        }
-        if !value.is_empty {
-            self.place.note_word(name);
         }
 
         let hashes = &mut self.hashes;

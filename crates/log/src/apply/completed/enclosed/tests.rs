@@ -31,7 +31,7 @@ impl Tables {
     /// The next slot comes after so many milliseconds.
     fn pass(&mut self, duration: u64, is_serving: bool) {
         for turn in (0..=duration).step_by(100).take_while(|_| is_serving) {
-            self.retained.note_turn(|| self.now + turn, true);
+            self.retained.note_turn(|| self.now + turn, true, true);
         }
 
         self.now += duration;

@@ -3,7 +3,7 @@
 
 use crate::activity::Activity;
 use crate::machine::InnerMachine;
-use crate::machine::programs::{Needs, Peer, ProgramSurvey, Reply};
+use crate::machine::programs::{Needs, ProgramSurvey};
 use crate::strings::Strings;
 use std::any::Any;
 
@@ -15,45 +15,13 @@ pub(super) enum Call {
     /// The backlog has its bytes.
     Record,
     LeaveSlot,
-    Review(Box<(ProgramSurvey<'static>, Vec<Peer>)>),
+    Review(Box<ProgramSurvey>),
     Job(Job),
 }
 
 impl Call {
     pub(super) fn job(job: impl FnOnce(&mut dyn InnerMachine) + Send + 'static) -> Call {
         Call::Job(Box::new(job))
-    }
-
-    pub(super) fn review(survey: &ProgramSurvey<'_>) -> Call {
-        let ProgramSurvey { peers, members, me, is_member, is_serving, is_ready, .. } = *survey;
-        let ProgramSurvey { stored_slots, lacks_space, .. } = *survey;
-        let rest = ProgramSurvey {
-            peers: &[],
-            members,
-            me,
-            is_member,
-            is_serving,
-            is_ready,
-            stored_slots,
-            lacks_space,
-        };
-        Call::Review(Box::new((rest, peers.to_vec())))
-    }
-
-    pub(super) fn hear(reply: Reply<'_>) -> Call {
-        fn hear(machine: &mut dyn InnerMachine, reply: Reply<'_>) {
-            machine.deployment().into_iter().for_each(|deployment| deployment.hear(reply));
-        }
-
-        match reply {
-            Reply::Answers(attestation) => {
-                Call::job(move |machine| hear(machine, Reply::Answers(attestation)))
-            }
-            Reply::Trial { number, refusal } => {
-                let refusal = refusal.to_vec();
-                Call::job(move |machine| hear(machine, Reply::Trial { number, refusal: &refusal }))
-            }
-        }
     }
 }
 
@@ -145,9 +113,8 @@ impl Outcome {
                 self.executed = Some(self.slot + 1);
                 activity.leave_slot();
             }
-            Call::Review(review) => {
-                let survey = ProgramSurvey { peers: &review.1, ..review.0 };
-                let later = machine.deployment().map(|deployment| deployment.review(&survey));
+            Call::Review(survey) => {
+                let later = machine.deployment().map(|deployment| deployment.review(*survey));
                 self.needs.get_or_insert_default().follow(later);
             }
             Call::Job(job) => job(machine),
