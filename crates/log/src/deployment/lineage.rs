@@ -218,7 +218,7 @@ impl Lineage {
         self.fidelity = match occasion {
             Occasion::Stored => Fidelity::Discarded,
             _ if is_alone && self.may_replay() => Fidelity::Replayed,
-            Occasion::Log if is_alone && self.was_closed => Fidelity::Tentative,
+            _ if is_alone && self.was_closed => Fidelity::Tentative,
             Occasion::Log if self.has_joined => Fidelity::Cached,
             Occasion::Log | Occasion::Journal => Fidelity::Discarded,
         };
