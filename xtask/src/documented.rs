@@ -34,12 +34,22 @@ signal-hook = { version = "0.3", default-features = false }
 /// The crates in `examples` that use the libraries.
 const EXAMPLES: [&str; 5] = ["counter", "inventory", "kv", "sqlite", "token"];
 
+/// The upgrade steps of the changelog that a program needs in order to compile: a file, a text in
+/// it, and what a user puts before that text.
+const UPGRADE_STEPS: [(&str, &str, &str); 1] =
+    [("examples/inventory/src/state.rs", "pub struct TooFew;", "#[derive(Serialize, Deserialize)]")];
+
 /// Returns a finding for each crate that does not compile. Cargo prints why.
 pub(crate) fn run(root: &Path) -> Fallible<Vec<String>> {
     let directory = root.join("target/documented");
     let _lock = lock(&directory, "documented")?;
     let sources = directory.join("sources");
     extract(root, LAST_RELEASE, &sources)?;
+
+    for (file, text, addition) in UPGRADE_STEPS {
+        let path = sources.join(file);
+        write(&path, fs::read_to_string(&path)?.replace(text, &format!("{addition} {text}")))?;
+    }
 
     let mut findings = vec![];
     for (name, manifest) in crates(&sources)? {
