@@ -265,7 +265,7 @@ impl Message<'_> {
                 let kind = match reason {
                     ForwardReason::Propose => kind::PROPOSE,
                     ForwardReason::Afresh => kind::AFRESH,
-                    ForwardReason::PassOn => kind::PASS_ON,
+                    ForwardReason::PassOn | ForwardReason::Relayed => kind::PASS_ON,
                     ForwardReason::Lead => kind::LEAD,
                 };
                 put(out, kind, &[incarnation], records);

@@ -26,6 +26,9 @@ pub enum ForwardReason {
     Afresh,
     /// Hand them to the leader, which the sender may not reach.
     PassOn,
+    /// The same from a replica that has passed them on itself. They take no further relay, so none
+    /// goes round in a circle. Only the receiver tells this from `PassOn`.
+    Relayed,
     /// There are no commands: the sender has all the clients, and asks to lead. Its process id
     /// takes the place of the incarnation.
     Lead,
@@ -80,11 +83,13 @@ impl Forwarded {
     }
 }
 
-/// Whether this replica knew that it leads when commands came.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Arrival {
     InTime,
+    /// Before this replica knew that it leads.
     Early,
+    /// See [`ForwardReason::Relayed`].
+    Relayed,
 }
 
 /// Commands of several replicas, up to [`FORWARDED`] bytes. What does not fit is sent again.
@@ -243,11 +248,14 @@ impl<S: InnerMachine> Replica<S> {
                 self.forwarded.aside.forget(incarnation);
                 self.take_forwarded(incarnation, records);
             }
-            ForwardReason::PassOn if self.proposer() == self.me => {
+            ForwardReason::PassOn | ForwardReason::Relayed if self.proposer() == self.me => {
                 self.take_forwarded(incarnation, records)
             }
             ForwardReason::PassOn => {
                 self.forwarded.to_pass_on.push(incarnation, records, Arrival::InTime)
+            }
+            ForwardReason::Relayed => {
+                self.forwarded.to_pass_on.push(incarnation, records, Arrival::Relayed)
             }
             ForwardReason::Lead => self.asked_to_hand_over(incarnation),
         }
@@ -273,10 +281,9 @@ impl<S: InnerMachine> Replica<S> {
     /// The next commands for another replica, as many as fit into a slot: for which replica, why,
     /// of which incarnation, and the records.
     pub fn forward(&mut self) -> Option<(Pid, ForwardReason, u64, &[u8])> {
-        while let Some(Part { incarnation, records, .. }) = self.forwarded.to_pass_on.pop() {
-            // A spoke passes nothing on to another relay, so no command goes round in a circle.
+        while let Some(Part { incarnation, records, arrival }) = self.forwarded.to_pass_on.pop() {
             let to = match self.access() {
-                Access::Detour(_) => self.way_to_leader(),
+                Access::Detour(_) if arrival != Arrival::Relayed => self.way_to_leader(),
                 _ => self.proposer(),
             };
             if to == self.me {

@@ -9,6 +9,7 @@
 use super::{Advice, Replica};
 use crate::machine::InnerMachine;
 use heardof_core::Pid;
+use heardof_node::meter::BULK;
 
 /// The oldest command counts as lost after so many time-outs: at least, and at most. The time
 /// doubles with each loss, and halves with each false alarm.
@@ -33,6 +34,8 @@ pub(super) struct Retry {
     since: u64,
     /// After how many time-outs it counts as lost.
     timeouts: u64,
+    /// Long commands take no other route before this time.
+    next_copy_at: u64,
     pub(super) route: Route,
     /// A quicker member, while this one is too slow to be heard in the rounds.
     pub(super) delegate: Option<Pid>,
@@ -81,8 +84,12 @@ impl<S: InnerMachine> Replica<S> {
     /// Sends all own commands again, through another replica, if the oldest has not been applied
     /// for long. `now` is how long this replica has been awake.
     pub(super) fn retry_lost(&mut self, now: u64, patience: u64) {
-        if self.commands.are_misrouted && self.is_member() {
+        // On narrow links the route may change often, and each copy would delay the next heartbeats.
+        let is_bulk = self.commands.open_bytes >= BULK;
+        let may_copy = !is_bulk || now >= self.commands.retry.next_copy_at;
+        if self.commands.are_misrouted && self.is_member() && may_copy {
             // If this replica leads, nothing else would show that they are lost.
+            self.commands.retry.next_copy_at = if is_bulk { now + patience } else { 0 };
             self.commands.are_misrouted = false;
             self.send_again();
         }

@@ -10,6 +10,7 @@ use crate::machine::InnerMachine;
 use crate::machine::programs::{Notice, Query, Reply};
 use crate::message::{self, Asker, Envelope, MAX_MESSAGE_BYTES, Message, Side};
 use crate::progress::Heartbeat;
+use crate::replica::ForwardReason;
 use heardof_core::Pid;
 use heardof_core::value::decode_all;
 use heardof_net::ClientId;
@@ -193,6 +194,11 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                 if self.connections.is_stale(from) =>
             {
                 self.timing.note_drop()
+            }
+            (Message::Forward { reason: ForwardReason::PassOn, incarnation, records }, _)
+                if !self.callers.is_run(from, incarnation) =>
+            {
+                self.replica.receive(ForwardReason::Relayed, incarnation, records)
             }
             (Message::Forward { reason, incarnation, records }, _) => {
                 self.replica.receive(reason, incarnation, records)

@@ -34,6 +34,10 @@ impl Callers {
         }
     }
 
+    pub(super) fn is_run(&self, connection: ClientId, run: u64) -> bool {
+        self.latest.get(&run).is_some_and(|(_, latest)| *latest == connection)
+    }
+
     pub(super) fn note_disconnect(&mut self, connection: ClientId) {
         self.latest.retain(|_, (_, latest)| *latest != connection);
     }

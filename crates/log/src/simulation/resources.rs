@@ -268,6 +268,13 @@ mod tests {
         (world, leader)
     }
 
+    /// Two members miss a leader that has just become distant, and each takes the other as its relay.
+    #[test]
+    #[ignore = "slow"]
+    fn no_command_goes_round_in_a_circle_of_relays() {
+        run_limited(1960, vec![], false);
+    }
+
     #[test]
     fn a_command_that_is_lost_with_its_connection_needs_no_election() {
         let distant = Limits { round_trip: 200 * MS, ..Limits::default() };
