@@ -37,11 +37,6 @@ pub enum Event {
     /// What the program of a run does, if it meets the command in this round.
     Panic,
     Abort,
-    /// The run can still undo the command, if it meets the first `Doubt` in this round.
-    Undo,
-    /// A run that has not reached the command gives up its answers before the first `Doubt`. Its
-    /// `Vouch` stands for that of another run, which has seen that `Doubt`.
-    Waive,
     /// All time-outs pass.
     Wait,
 }
@@ -66,7 +61,6 @@ pub struct Verdicts {
     pub doubts: u64,
     /// The log has the own `Doubt`.
     pub is_heard: bool,
-    pub has_waived: bool,
     /// The last statement of this run; the last slot of the log.
     pub said: Option<Entry>,
     /// The file `aborted`.
@@ -119,7 +113,6 @@ impl Process for Verdicts {
             suspects: Set::new(),
             doubts: 0,
             is_heard: false,
-            has_waived: false,
             said: None,
             aborted: None,
             records: Set::new(),
@@ -139,7 +132,6 @@ impl Process for Verdicts {
             p.suspects = Set::new();
             p.doubts = 0;
             p.is_heard = false;
-            p.has_waived = false;
             p.said = None;
         }
     }
@@ -184,11 +176,6 @@ impl Round<Verdicts> for Exchange {
             }
         } else if p.outcome != Outcome::Over {
             let has_waited = event == Some(Event::Wait) && p.is_heard;
-            if event == Some(Event::Waive) && p.applied == 0 {
-                p.has_waived = true;
-                p.innocent.insert(p.life);
-                p.said = statement(Kind::Vouch, own);
-            }
 
             if let Some(entry) = mailbox.from(log()).filter(|entry| entry.slot == p.applied) {
                 p.applied += 1;
@@ -208,18 +195,13 @@ impl Round<Verdicts> for Exchange {
                     Kind::Command if p.doubts > 0 => {}
                     Kind::Command => {
                         p.suspects.insert(entry.run);
-                        if has_executed && entry.run == own && !p.has_waived {
+                        if has_executed && entry.run == own {
                             p.answered.insert(p.life);
                         }
                     }
                     Kind::Doubt => {
                         if has_executed && p.doubts == 0 {
-                            if event == Some(Event::Undo) && !p.suspects.contains(&own) {
-                                p.innocent.insert(p.life);
-                                p.said = statement(Kind::Doubt, own);
-                            } else {
-                                p.said = statement(Kind::Executed, own);
-                            }
+                            p.said = statement(Kind::Executed, own);
                         }
                         p.doubts += 1;
                         p.is_heard |= entry.run == own;
@@ -249,8 +231,6 @@ impl Round<Verdicts> for Exchange {
                 } else if has_waited {
                     p.outcome = Outcome::Over;
                 }
-            } else if has_waited && !has_judged(p) && p.outcome == Outcome::Executed {
-                p.said = statement(Kind::Executed, own);
             }
         }
     }
@@ -339,7 +319,7 @@ impl Verdicts {
             let may_answer = s[i].outcome == Outcome::Executed && s[i].doubts == 0;
             s[i].innocent.all(|life| *life <= s[i].life)
                 && s[i].aborted.is_none_or(|life| s[i].innocent.contains(&life))
-                && !(is_innocent && may_answer && !s[i].has_waived)
+                && !(is_innocent && may_answer)
         })
     }
     #[invariant]

@@ -36,8 +36,11 @@ const EXAMPLES: [&str; 5] = ["counter", "inventory", "kv", "sqlite", "token"];
 
 /// The upgrade steps of the changelog that a program needs in order to compile: a file, a text in
 /// it, and what a user puts before that text.
-const UPGRADE_STEPS: [(&str, &str, &str); 1] =
-    [("examples/inventory/src/state.rs", "pub struct TooFew;", "#[derive(Serialize, Deserialize)]")];
+const UPGRADE_STEPS: [(&str, &str, &str); 1] = [(
+    "examples/inventory/src/state.rs",
+    "pub struct TooFew;",
+    "#[derive(Serialize, Deserialize)]",
+)];
 
 /// Returns a finding for each crate that does not compile. Cargo prints why.
 pub(crate) fn run(root: &Path) -> Fallible<Vec<String>> {

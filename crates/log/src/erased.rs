@@ -12,7 +12,6 @@ use crate::activity::Activity;
 use crate::machine::digests::{DigestJob, StorageDigests};
 use crate::machine::founding::FoundingReport;
 use crate::machine::programs::{Deployment, ProgramReport};
-use crate::machine::waivers::WaiverReport;
 use crate::machine::{Committed, FaultCell, InnerMachine, Milestone, Standstill, TurnStep};
 use crate::{Denial, Embedded, Protocol, ReplicaHandle, Wait, Wake};
 use crate::{Fault, Frozen, SnapshotReader, SnapshotWriter};
@@ -66,8 +65,6 @@ impl InnerMachine for BoxedMachine<'_> {
         fn reporting_writer(fault: FaultCell) -> SnapshotWriter;
         fn has_voided() -> bool;
         fn standstill() -> Option<Standstill>;
-        fn waivers() -> WaiverReport;
-        fn hear_waivers(report: &WaiverReport);
         fn founding() -> Option<FoundingReport>;
         fn program() -> Option<ProgramReport>;
         fn storage_digests() -> Option<StorageDigests>;

@@ -4,7 +4,6 @@ pub(crate) mod digests;
 pub(crate) mod founding;
 mod inner;
 pub(crate) mod programs;
-pub(crate) mod waivers;
 
 pub(crate) use inner::{Committed, InnerMachine, Milestone, Standstill, TurnStep};
 

@@ -32,7 +32,6 @@
 //!   rival RUN unverified|twin|copy                  a caller that the sender does not take for the member of its name
 //!   directory ..  and  witness ..                   what it confirms of its directory, and what the others have
 //!   holders ..  and  claim ..                       the directories that have replaced others; a request for that
-//!   suspect ..  and  waiver ..                      the runs that a verdict waits for; the answers that the sender gives up
 //!   clock SLOT MILLISECONDS [starting]              a time of the log that shortens no lease of the earlier slots
 //!   wall MILLISECONDS                               its wall clock, since 1970
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
@@ -53,7 +52,6 @@ use crate::cluster::{ClusterId, Credentials, Founders, MIN_PROTOCOL};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
 use crate::machine::founding::FoundingReport;
 use crate::machine::programs::ProgramReport;
-use crate::machine::waivers::WaiverReport;
 use crate::obstacle::Obstacle;
 use crate::ordering::ending::Report;
 use crate::ordering::segment::{Cause, OrderingId, OrderingReport, Segment, Support};
@@ -330,7 +328,6 @@ pub(crate) struct Heartbeat {
     pub(crate) witness: Witness,
     pub(crate) holders: Holders,
     pub(crate) claim: Option<Claim>,
-    pub(crate) waivers: WaiverReport,
     pub(crate) time: Option<u64>,
     /// It has the programs of all replicas.
     pub(crate) is_for_operator: bool,
@@ -506,7 +503,6 @@ impl Heartbeat {
                 ["witness", ref words @ ..] => beat.witness.read(words)?,
                 ["holders", ..] => beat.holders = Holders::parse(line)?,
                 ref words @ ["claim", ..] => beat.claim = Claim::parse(words),
-                ref words @ ["suspect" | "waiver", ..] => beat.waivers.read(words)?,
                 ["clock", ref words @ ..] => beat.clock = Some(Reading::parse(words)?),
                 ["wall", wall, ..] => beat.wall = wall.parse().ok()?,
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
@@ -627,7 +623,6 @@ impl fmt::Display for Heartbeat {
             writeln!(f, "{}", self.holders)?;
         }
         self.claim.iter().try_for_each(|claim| writeln!(f, "{claim}"))?;
-        write!(f, "{}", self.waivers)?;
         self.clock.iter().try_for_each(|reading| writeln!(f, "clock {reading}"))?;
         writeln!(f, "wall {}", self.wall)?;
         self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
@@ -646,7 +641,7 @@ mod tests {
                     program 00000000000000ff 9 compared - 00000000000000fe 8 2 j-c\n\
                     founding confirmed 0:7\nfounders 4 6\n\
                     waiting\nunheard 0,2\noutlook 5 1,2 3 stalled\npace 9\nfollows\n\
-                    voteless\nrival 5 copy\nsuspect 7 24\nwaiver 8 3 900\nclock 7 15 starting\n\
+                    voteless\nrival 5 copy\nclock 7 15 starting\n\
                     wall 17\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         let later = later.replace("founders 4 6 more", "founders 4 6");

@@ -34,12 +34,12 @@ fn a_closed_log_of_0_1_7_keeps_its_results_for_a_changed_apply() {
 
     let (logs, events) = open::<1>(&fresh(&sample), "second", &[0, 1, 2]);
     assert_bills(&logs, &expected);
-    assert!(!events.took_any(&["took_over", "replay_differs"]));
+    assert!(!events.took_any(&["results_changed", "answers_differ"]));
 
     for majority in MAJORITIES {
         let (logs, events) = open::<3>(&fresh(&sample), "third", majority);
         assert_bills(&logs, &expected);
-        assert!(!events.took_any(&["results_changed", "results_unchecked"]), "{majority:?}");
+        assert!(!events.took_any(&["results_changed"]), "{majority:?}");
     }
 
     for id in 0..3 {
@@ -61,8 +61,7 @@ fn a_killed_log_of_0_1_7_keeps_its_takeover_and_refuses_a_changed_apply() {
     for majority in MAJORITIES {
         let (logs, events) = open::<2>(&fresh(&sample), "second", majority);
         assert_bills(&logs, &expected);
-        let alarms = ["took_over", "results_changed", "results_unchecked"];
-        assert!(!events.took_any(&alarms), "{majority:?}");
+        assert!(!events.took_any(&["results_changed"]), "{majority:?}");
     }
 
     // Only `progress` shows that another price changes the results of the journals.

@@ -2,7 +2,7 @@
 //! implements it.
 
 #[path = "../../../../crates/log/src/deployment/panics/inquiry.rs"]
-#[expect(dead_code, reason = "the model has one command, and no recovery or heartbeats")]
+#[expect(dead_code, reason = "the model has one command, and no recovery")]
 mod inquiry;
 
 use crate::files::{folder, run};
@@ -88,7 +88,6 @@ struct Run {
     inquiries: Inquiries<()>,
     applied: u64,
     now: u64,
-    has_answered: bool,
     is_over: bool,
     said: Option<Value>,
 }
@@ -132,9 +131,6 @@ impl Replica {
         if event == Some("Wait") {
             self.run.now += WAIT;
         }
-        if event == Some("Waive") && self.run.applied == 0 {
-            self.run.said = Some(self::entry("Vouch", self.own()));
-        }
         if let Some(entry) = entry.filter(|entry| entry["slot"] == self.run.applied) {
             self.apply(entry, event);
         }
@@ -159,13 +155,11 @@ impl Replica {
         }
 
         match entry["kind"].as_str() {
-            Some("Command") if run.inquiries.is_empty() => run.has_answered |= speaker == own,
-            Some("Command") => run.inquiries.note_command(speaker, run.applied),
+            Some("Command") if run.inquiries.is_empty() => {}
+            Some("Command") => run.inquiries.note_command(speaker),
             Some("Doubt") => {
                 if !run.inquiries.contains(()) {
-                    let is_revocable = event == Some("Undo") && !run.has_answered;
-                    let finding = if is_revocable { Finding::Revocable } else { Finding::Final };
-                    run.inquiries.open((), finding);
+                    run.inquiries.open((), Finding::Final);
                 }
                 run.inquiries.note_doubt((), speaker);
             }

@@ -6,7 +6,7 @@ use crate::platform::environment::lock;
 use crate::request::error::{Error, SubscriptionError};
 use crate::request::pending::Pending;
 use crate::request::waiters::Waiters;
-use crate::state::command::{CommandId, HEAD};
+use crate::state::command::HEAD;
 use crate::state::group::MIN_BYTES_PER_COMMAND;
 use crate::strings::Strings;
 use std::sync::Mutex;
@@ -59,8 +59,6 @@ struct Buffer {
     /// A read has been answered since the start. Until then the log may hold a verdict against a
     /// command that an earlier program has panicked at, and that this one has executed.
     is_current: bool,
-    /// No subscriber has taken a later entry.
-    delivered: u64,
     waiting: Waiters,
     ended: Option<Error>,
 }
@@ -68,14 +66,6 @@ struct Buffer {
 impl Buffer {
     fn wake(&mut self) {
         self.waiting.wake(Ok(()));
-    }
-
-    fn index_of(&self, id: CommandId) -> Option<u64> {
-        (0..self.entries.len())
-            .rev()
-            .filter_map(|k| self.entries.get(k))
-            .find(|(_, label)| label.execution.id == id)
-            .map(|(_, label)| label.index)
     }
 }
 
@@ -162,37 +152,6 @@ impl Entries {
         buffer.released = buffer.released.min(index);
     }
 
-    /// Keeps a command and the later ones from subscribers until the next
-    /// [release](Entries::release). False if one may have seen it.
-    pub(crate) fn withhold(&self, id: CommandId) -> bool {
-        let mut buffer = lock(&self.buffer);
-        match buffer.index_of(id) {
-            Some(index) if index > buffer.delivered => {
-                buffer.released = buffer.released.min(index - 1);
-                true
-            }
-            _ => buffer.delivered == 0,
-        }
-    }
-
-    /// Removes a command that is undone. False if a subscriber may have seen it.
-    pub(crate) fn withdraw(&self, id: CommandId) -> bool {
-        let mut buffer = lock(&self.buffer);
-        match buffer.index_of(id) {
-            Some(index) if index > buffer.delivered => {
-                let mut kept = Strings::default();
-                buffer.entries.drain(|command, label| {
-                    if label.index != index {
-                        kept.push(label, |out| out.extend_from_slice(command));
-                    }
-                });
-                buffer.entries = kept;
-                true
-            }
-            _ => buffer.delivered == 0,
-        }
-    }
-
     pub(crate) fn end(&self, why: &Error) {
         let mut buffer = lock(&self.buffer);
         buffer.ended.get_or_insert_with(|| why.clone());
@@ -218,9 +177,7 @@ impl Entries {
         if let Some((command, &label)) =
             next.filter(|(_, label)| buffer.is_current && label.index <= buffer.released)
         {
-            let command = command.to_vec();
-            buffer.delivered = buffer.delivered.max(label.index);
-            return Ok(Next::Entry(label, command));
+            return Ok(Next::Entry(label, command.to_vec()));
         }
         if let Some(why) = &buffer.ended {
             return Err(SubscriptionError::Ended(why.clone()));

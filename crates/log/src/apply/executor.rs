@@ -48,8 +48,6 @@ pub(crate) struct Execution {
     pub(crate) id: CommandId,
     pub(crate) time: Duration,
     pub(crate) version: u16,
-    /// How many answers this replica had given before.
-    pub(crate) answers: u64,
 }
 
 impl Execution {
@@ -109,14 +107,6 @@ pub(crate) trait Executor: Sized + Send + 'static {
         execution: Execution,
         dropped: &mut dyn FnMut(&str),
     ) -> Result<Answer<Self>, Failure>;
-    /// Whether a command can be undone without changing any of the `answers` so far.
-    fn can_revoke(&self, _id: CommandId, _answers: u64) -> bool {
-        false
-    }
-    /// Undoes such a command.
-    fn revoke(&mut self, id: CommandId) -> Result<(), StateFault> {
-        Err(StateFault::ExecutedHere(id))
-    }
     fn digest(&mut self) -> Option<DigestJob>;
     /// The digest of a state in memory, without the fields that were added since these were noted.
     fn digest_within(&self, _fields: &Layout) -> Option<Digest> {

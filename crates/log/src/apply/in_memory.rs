@@ -1,4 +1,4 @@
-//! Executes commands on a [`State`]. To undo one, it restores an earlier copy of the state and
+//! Executes commands on a [`State`]. To undo one that panics, it restores an earlier copy of the state and
 //! executes the other commands since.
 
 use super::executor::{Executable, Execution, Executor, Failure, Replicated, check_version};
@@ -11,7 +11,6 @@ use crate::machine::FaultCell;
 use crate::machine::digests::{Digest, DigestJob};
 use crate::machine::founding::InitialDigest;
 use crate::platform::environment::Environment;
-use crate::state::command::CommandId;
 use crate::state::digest::{digest_within, ordered_digest, state_digest};
 use crate::state::fault::{StateFault, message};
 use crate::state::{Answers, Entry, State};
@@ -41,9 +40,8 @@ impl<S: State> Executable for S {
 pub(crate) struct Undo<S> {
     state: S,
     copy: S,
-    /// What was executed since the copy was taken, and which of those commands were revoked.
+    /// What was executed since the copy was taken.
     since: Strings<Execution>,
-    revoked: Vec<CommandId>,
     /// When the copy was taken, and how long that took, in milliseconds.
     copied: u64,
     cost: u64,
@@ -71,7 +69,6 @@ impl<S: State> Executor for Undo<S> {
             state,
             copy,
             since: Strings::default(),
-            revoked: vec![],
             copied,
             cost: copied - began,
             unreported_cost: Some(copied - began),
@@ -120,17 +117,6 @@ impl<S: State> Executor for Undo<S> {
             }
             Err(fault) => Err(fault),
         }
-    }
-
-    fn can_revoke(&self, id: CommandId, answers: u64) -> bool {
-        (0..)
-            .map_while(|k| self.since.get(k))
-            .any(|(_, execution)| (execution.id, execution.answers) == (id, answers))
-    }
-
-    fn revoke(&mut self, id: CommandId) -> Result<(), StateFault> {
-        self.revoked.push(id);
-        self.rebuild().map_err(|_| StateFault::ExecutedHere(id))
     }
 
     fn digest(&mut self) -> Option<DigestJob> {
@@ -231,10 +217,7 @@ impl<S: State> Undo<S> {
 
     fn repeat(&mut self) -> Result<(), StateFault> {
         self.state = self.copy.clone();
-        let executed = (0..).map_while(|k| self.since.get(k));
-        for (command, execution) in
-            executed.filter(|(_, execution)| !self.revoked.contains(&execution.id))
-        {
+        for (command, execution) in (0..).map_while(|k| self.since.get(k)) {
             execute(&mut self.state, command, &execution.entry(), &mut |_| ())
                 .map_err(|_| StateFault::PanicsHere(execution.id))?;
         }
@@ -256,7 +239,6 @@ impl<S: State> Undo<S> {
             self.cost = self.copied - now;
             self.unreported_cost = Some(self.cost);
             self.since.clear();
-            self.revoked.clear();
         }
     }
 }

@@ -188,7 +188,7 @@ impl<S: Replicated> Machine<S> {
 
         let id = CommandId { incarnation: 0, number };
         let time = Duration::from_millis(time);
-        let execution = Execution { id, time, version: S::Executor::VERSION, answers: 0 };
+        let execution = Execution { id, time, version: S::Executor::VERSION };
         match self.executor.apply(&bytes, execution, &mut |_| ()) {
             Ok(_) => Ok(()),
             Err(Failure::Panicked(message)) => Err(format!("it has panicked: {message}")),
@@ -309,7 +309,7 @@ impl<S: Replicated> Machine<S> {
     fn note_executed(&self, record: &Record<'_>, answer: Option<Outcome<S>>) {
         let mut requests = self.requests.borrow_mut();
         if !requests.doubts.is_empty() && answer.is_some() {
-            requests.doubts.inquiries.note_command(record.incarnation, record.number);
+            requests.doubts.inquiries.note_command(record.incarnation);
         }
         if record.incarnation == requests.incarnation {
             requests.executed(record.number, answer);
@@ -344,6 +344,11 @@ impl<S: Replicated> Machine<S> {
         };
         drop(requests);
         if let Some(outcome) = known {
+            if self.lineage.is_cache() {
+                // The first attempt may have panicked at the authorities, which then try this one.
+                let id = CommandId { incarnation: record.incarnation, number: record.number };
+                self.lineage.add_answer(self.index, id, 0);
+            }
             self.requests.borrow_mut().counters.repeated += u64::from(outcome.is_ok());
             return Ok(outcome);
         }
@@ -354,10 +359,7 @@ impl<S: Replicated> Machine<S> {
             if !self.is_slot_timed {
                 self.head.completed.renew_later(&tag);
             }
-            let mut requests = self.requests.borrow_mut();
-            // A kept answer is as final as one that was sent.
-            requests.answers += 1;
-            requests.counters.ids = self.head.completed.len() as u64;
+            self.requests.borrow_mut().counters.ids = self.head.completed.len() as u64;
         } else if outcome.as_ref().is_err_and(|error| *error == RequestError::Unknown) {
             // A cache has passed over it. Subscribers must not get its retry.
             self.head.completed.insert(&tag, None, self.head.time);
@@ -400,13 +402,9 @@ impl<S: Replicated> Machine<S> {
     ) -> Result<T, StateFault> {
         let id = CommandId { incarnation: record.incarnation, number: record.number };
         let encoded = S::Executor::without_stamp(command);
-        let answers = {
-            let mut requests = self.requests.borrow_mut();
-            requests.counters.commands += 1;
-            requests.answers
-        };
+        self.requests.borrow_mut().counters.commands += 1;
         let time = Duration::from_millis(self.head.time);
-        let execution = Execution { id, time, version: record.version, answers };
+        let execution = Execution { id, time, version: record.version };
         if self.has_exceptions
             && let Some(error) = self.begin_exception(execution, encoded)?
         {

@@ -45,10 +45,6 @@ impl Warnings {
     pub(super) fn skipped(&self, index: u64) {
         self.events.emit(&Event::warn("command_skipped").with("index", index));
     }
-
-    pub(super) fn undone(&self, command: CommandId) {
-        self.events.emit(&about(command, Event::warn("undone")));
-    }
 }
 
 /// Those about programs.

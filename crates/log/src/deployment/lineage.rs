@@ -35,7 +35,8 @@ pub(crate) enum Fidelity {
     Cached,
     /// No command is executed in it.
     Discarded,
-    /// The operator has consented to the replay, or the commands are from before release 0.2.
+    /// The operator has consented to the replay, or the commands are from before release 0.2, or
+    /// there are none since such a state has become the reference.
     Replayed,
     /// It counts if no member has run since its orderly stop, so that nobody has answered them.
     Tentative,
@@ -130,6 +131,10 @@ impl Lineage {
 
     pub(crate) fn is_exact(&self) -> bool {
         self.fidelity == Fidelity::Exact
+    }
+
+    pub(crate) fn is_tentative(&self) -> bool {
+        self.fidelity == Fidelity::Tentative
     }
 
     /// Whether a command that fails here is no matter for the log.
@@ -262,7 +267,12 @@ impl Lineage {
                 self.install(self.term.clone(), number);
                 self.fidelity = Fidelity::Exact;
             }
-            Some(occasion) if self.is_exact() => self.leave(occasion, last),
+            // The proposer answers no command before a majority stores its state. If it never gets
+            // so far, the cluster can go on from this one.
+            Some(occasion) if self.is_exact() => {
+                self.leave(occasion, last);
+                self.fidelity = Fidelity::Replayed;
+            }
             Some(_) => {}
         }
         if matches!(self.fidelity, Fidelity::Cached | Fidelity::Tentative) {

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   a replica panics ──► Doubt ─┬► another one has executed it: Executed ──► those that have panicked stop
-//!                               ├► nobody can have answered it: Void ──► all leave it out, or undo it
+//!                               ├► nobody can have answered it: Void ──► all leave it out
 //!                               └► neither is known ──► those that have panicked stop
 //! ```
 //!
@@ -10,17 +10,18 @@
 //! back and copies no state: both depend on the outcome.
 
 mod inquiry;
+pub(crate) mod respite;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use inquiry::{Facts, Finding, Undecidable, Verdict};
 
 use crate::machine::Standstill;
-use crate::machine::waivers::{Waiver, WaiverReport};
 use crate::state::command::{CommandId, Record, RecordKind};
 use inquiry::Inquiries;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
 
 /// A replica is not ready while one verdict takes longer than so many milliseconds.
 const MAX_BRIEF_WAIT: u64 = 3000;
@@ -129,14 +130,17 @@ pub(crate) struct Doubts {
     /// The position of the oldest inquiry, and since when it is that.
     oldest: Option<(u64, u64)>,
     is_overdue: bool,
-    /// The last one of this run, until the next verdict.
-    waiver: Option<Waiver>,
 }
 
 impl Doubts {
     #[inline]
     pub(crate) fn is_empty(&self) -> bool {
         self.inquiries.is_empty()
+    }
+
+    /// The numbers from the oldest open inquiry to the newest.
+    pub(crate) fn open(&self) -> Range<u64> {
+        self.inquiries.closed()..self.inquiries.opened()
     }
 
     pub(crate) fn standstill(&self) -> Option<Standstill> {
@@ -167,14 +171,14 @@ impl Doubts {
         self.fallbacks.remove(&command);
     }
 
-    /// This run has taken over, with its record of this number. Its program may have executed the
-    /// commands, and it shows them from now on.
-    pub(crate) fn note_takeover(&mut self, run: u64, number: u64) {
+    /// This run has taken over. Its program may have executed the commands, and it shows them from
+    /// now on.
+    pub(crate) fn note_takeover(&mut self, run: u64) {
         for (command, finding) in std::mem::take(&mut self.fallbacks) {
             self.inquiries.revise(command, finding);
         }
         if !self.is_empty() {
-            self.inquiries.note_command(run, number);
+            self.inquiries.note_command(run);
         }
     }
 
@@ -192,42 +196,17 @@ impl Doubts {
         self.held.clear();
     }
 
-    /// This run is at `index`, and will not answer its later commands up to `number`.
-    pub(crate) fn waive(&mut self, run: u64, number: u64, index: u64) {
-        self.drop_answers();
-
-        // All answers since the first of these commands were waiting.
-        let first_panic = self.indices.values().min();
-        let index = first_panic.map_or(index, |first| first.saturating_sub(1));
-        self.waiver = Some(Waiver { run, number, index });
-    }
-
-    pub(crate) fn note_waiver(&mut self, waiver: Waiver) {
-        for (command, _) in self.indices.iter().filter(|(_, index)| **index > waiver.index) {
-            self.inquiries.note_waiver(*command, waiver.run, waiver.number);
-        }
-    }
-
-    pub(crate) fn waivers(&self, now: impl FnOnce() -> u64) -> WaiverReport {
-        let suspects = (!self.is_empty()).then(|| self.inquiries.late_suspects(now()));
-        WaiverReport { suspects: suspects.unwrap_or_default(), own: self.waiver }
-    }
-
-    /// The verdict agrees with this state. Returns how many answers that releases.
-    pub(crate) fn settle(&mut self, command: CommandId) -> u64 {
+    /// The verdict agrees with this state.
+    pub(crate) fn settle(&mut self, command: CommandId) {
         self.inquiries.close(command);
         self.indices.remove(&command);
         self.fallbacks.remove(&command);
-        self.waiver = None;
         self.is_overdue &= !self.is_empty();
 
         let closed = self.inquiries.closed();
-        let mut released = 0;
         while let Some((_, deliver)) = self.held.pop_front_if(|(opened, _)| *opened <= closed) {
             deliver();
-            released += 1;
         }
-        released
     }
 
     pub(crate) fn review(

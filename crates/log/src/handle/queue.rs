@@ -485,7 +485,6 @@ impl<S: Replicated> Embedding<S> {
 
 #[inline]
 fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
-    requests.was_ready |= health.is_ready;
     let is_in_service = health.is_serving && health.dispute.is_none();
     let has_ids = requests.counters.ids > 0;
     requests.retained.note_turn(|| requests.clock.monotonic_time(), has_ids, is_in_service);

@@ -4,7 +4,6 @@
 use super::digests::{Digest, DigestJob, StorageDigests};
 use super::founding::FoundingReport;
 use super::programs::{Deployment, ProgramReport};
-use super::waivers::WaiverReport;
 use super::{Fault, FaultCell, Frozen, SnapshotReader, SnapshotWriter, StateMachine};
 use crate::activity::Activity;
 use std::any::Any;
@@ -134,11 +133,6 @@ pub trait InnerMachine {
     fn standstill(&self) -> Option<Standstill> {
         None
     }
-    /// What the other replicas have to hear to end a standstill.
-    fn waivers(&self) -> WaiverReport {
-        WaiverReport::default()
-    }
-    fn hear_waivers(&self, _report: &WaiverReport) {}
     /// `Some` for a typed state, which a program passes to the log.
     fn founding(&self) -> Option<FoundingReport> {
         None

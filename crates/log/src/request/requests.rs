@@ -101,8 +101,6 @@ pub(crate) struct Requests<A> {
     last_submitted: u64,
     next_part: u64,
     pub(crate) questions: Questions,
-    /// How many commands and reads were answered.
-    pub(crate) answers: u64,
     pub(crate) doubts: Doubts,
     gate: Gate,
     relay: Relay<A>,
@@ -114,8 +112,6 @@ pub(crate) struct Requests<A> {
     doubted: VecDeque<CommandId>,
     /// This run has had an attempt with a request id.
     pub(crate) has_attempts: bool,
-    /// The replica has been ready, so an earlier run has not seen the commands that follow.
-    pub(crate) was_ready: bool,
     /// That of the machine.
     pub(crate) fault: FaultCell,
     pub(crate) counters: Counters,
@@ -158,7 +154,6 @@ impl<A: Send + 'static> Requests<A> {
             last_submitted: 0,
             next_part: 1,
             questions: Questions::new(incarnation),
-            answers: 0,
             doubts: Doubts::default(),
             gate: Gate::default(),
             relay: Relay::new(incarnation),
@@ -166,7 +161,6 @@ impl<A: Send + 'static> Requests<A> {
             arrived: VecDeque::new(),
             doubted: VecDeque::new(),
             has_attempts: false,
-            was_ready: false,
             fault: FaultCell::default(),
             counters: Counters::default(),
             meters: Arc::default(),
@@ -249,15 +243,10 @@ impl<A: Send + 'static> Requests<A> {
         }
     }
 
-    /// Counts an answer, unless it has to wait. It depends on the outcome of all commands before it.
+    /// An answer depends on the outcome of all commands before it.
     #[inline]
-    fn answering(&mut self) -> Answering {
-        if !self.may_answer() {
-            return Answering::Later;
-        }
-
-        self.answers += 1;
-        Answering::Now
+    fn answering(&self) -> Answering {
+        if self.may_answer() { Answering::Now } else { Answering::Later }
     }
 
     /// While there is a reason, requests fail with it. Open commands lose their answers.

@@ -159,7 +159,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             holders: replica.membership.current_holders().cloned().unwrap_or_default(),
             // The leader may not hear the claimant.
             claim: self.own_claim().or_else(|| self.table.direct_claims(self.now).next()),
-            waivers: replica.machine().waivers(),
             clock: Some(replica.clock_reading().0),
             wall: self.env.system.unix_time(),
             time: None,
@@ -212,7 +211,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn note_caller(&mut self, from: ClientId, beat: &Heartbeat) {
         self.hear_formats(beat, None);
         self.hear_program(None, beat.program);
-        self.replica.machine().hear_waivers(&beat.waivers);
         let member = beat.from.and_then(|sender| self.members.place(sender.identity));
         self.command_versions.hear(member, beat, self.now);
         self.health.versions = self.survey_versions();
@@ -276,7 +274,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         self.hear_founding(who, &beat);
         self.hear_program(Some(who), beat.program);
         self.hear_formats(&beat, Some(who));
-        self.replica.machine().hear_waivers(&beat.waivers);
         self.command_versions.hear(Some(who), &beat, self.now);
         self.timing.peers.hear(who, &beat, self.keepalive_epoch());
         self.hear_outlook(who, &beat);

@@ -394,7 +394,7 @@ impl Deployment {
             members.iter().for_each(|host| self.world.crash(*host, Crash::Process));
             self.start(&members, earlier.expect("the error names a program that has run"));
             self.world.recover("the earlier program does not help", are_ready);
-            members.iter().for_each(|host| self.world.terminate(*host));
+            self.close_all();
             self.start(&members, program);
             self.world.recover("the members do not go on from their stored states", are_ready);
         }
@@ -405,13 +405,29 @@ impl Deployment {
         is_ready
     }
 
+    /// No member stores its state before the verdict on a panic, so such clients have to pause.
+    fn close_all(&mut self) {
+        let world = &mut self.world;
+        let load = world.load;
+        if self.change == Change::AllPanics {
+            world.load = None;
+            world.run_until(30 * TIMEOUT, |world| {
+                world.oracle.borrow_mut().retries.clear();
+                false
+            });
+        }
+
+        world.members().into_iter().for_each(|host| world.terminate(host));
+        world.load = load;
+    }
+
     /// Stops these hosts, and then starts them with a program.
     fn switch(&mut self, hosts: &[usize], program: Program) {
         let world = &mut self.world;
         let crash = world.random.pick(&[Crash::Process, Crash::Process, Crash::Power]);
         let is_orderly = world.random.one_in(3);
 
-        if hosts == world.members() && !is_orderly {
+        if hosts == world.members() && (!is_orderly || self.change == Change::AllPanics) {
             let is_idle = world.load.is_none();
             world.run_for(if is_idle { 30 * TIMEOUT } else { 0 });
             self.may_lack_state |= !is_idle;

@@ -8,6 +8,7 @@ use crate::apply::entries::first_index;
 use crate::apply::executor::{Executor, Replicated};
 use crate::deployment::lineage::succession::{Decision, Succession, common_program};
 use crate::deployment::lineage::{Access, Comparison, ProgramTerm, Takeover};
+use crate::deployment::panics::respite::Respite;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::FaultCell;
 use crate::machine::programs::{
@@ -49,6 +50,7 @@ pub(super) struct Dealings<S: Replicated> {
     arrival: Option<Barrier>,
     /// Since when requests wait, and for which index to be confirmed.
     waiting: Option<(u64, u64)>,
+    respite: Respite,
 
     guests: Guests<S>,
     /// The questions for answers that this authority has not reached.
@@ -84,6 +86,7 @@ impl<S: Replicated> Dealings<S> {
             unsurveyed_since: Some(now),
             arrival: None,
             waiting: None,
+            respite: Respite::default(),
             guests: Guests::new(),
             questions: BTreeMap::new(),
             asked: None,
@@ -112,10 +115,15 @@ impl<S: Replicated> Dealings<S> {
 impl<S: Replicated> Machine<S> {
     pub(super) fn report(&self) -> ProgramReport {
         let Machine { lineage, dealings, .. } = self;
+        // Without a member that can take the bequest, the others have to see a replayed state.
+        let mut programs = dealings.survey.peers.iter().map(|peer| peer.report.status.id);
+        let has_heir = programs.any(|id| Some(id) == lineage.reference());
         let rank = match lineage.rank() {
             rank if rank >= Rank::Exact => rank,
             _ if self.stored_ahead().is_some() => Rank::Exact,
-            _ if dealings.bequest.is_some() => Rank::Predecessor,
+            rank if dealings.bequest.is_some() && (has_heir || rank == Rank::Cache) => {
+                Rank::Predecessor
+            }
             rank => rank,
         };
         let details = Details {
@@ -131,7 +139,7 @@ impl<S: Replicated> Machine<S> {
 
     fn route(&self) -> Route {
         let Machine { lineage, dealings, .. } = self;
-        if dealings.unsurveyed_since.is_some() {
+        if dealings.unsurveyed_since.is_some() || dealings.respite.holds_commands() {
             return Route::Hold;
         }
         if S::Executor::IS_ON_DISK {
@@ -222,7 +230,7 @@ impl<S: Replicated> Machine<S> {
             return Ok(());
         }
 
-        self.requests.borrow_mut().doubts.note_takeover(record.incarnation, record.number);
+        self.requests.borrow_mut().doubts.note_takeover(record.incarnation);
         if !takeover.is_replayed {
             self.dealings.pending = Some(term);
             return Ok(());
@@ -233,6 +241,9 @@ impl<S: Replicated> Machine<S> {
         if is_adopted && self.lineage.has_consent && replayed > 0 {
             self.warnings.results_changed(self.index);
         }
+        // Each program may have left out other commands that it cannot execute.
+        let is_foreign = term.program != self.lineage.id;
+        self.dealings.has_doubtful_entries |= is_foreign && self.lineage.is_tentative();
         self.lineage.adopt(term, (!is_adopted).then(|| self.occasion()), self.last_command);
         self.dealings.bequest = None;
         self.begin_term(Some(self.index));
@@ -432,6 +443,7 @@ impl<S: Replicated> Deployment for Machine<S> {
         let is_silent = |who| survey.peers.iter().all(|peer| peer.who != who);
         self.requests.borrow_mut().lose_commands(is_silent);
         self.dealings.survey = survey;
+        self.dealings.respite.review(self.requests.borrow().doubts.open(), now);
         self.review_records(now);
 
         let needs = if S::Executor::IS_ON_DISK {

@@ -31,7 +31,9 @@ impl<S: Replicated> Machine<S> {
     ) -> Result<Option<Error>, StateFault> {
         let id = execution.id;
         let is_skipped = self.skips.contains_key(&self.index);
-        if self.lineage.is_dependent() && !is_skipped {
+        // A command that all leave out keeps an exact state exact.
+        let is_void = self.previewed.is_void(id);
+        if self.lineage.is_dependent() && !is_skipped && !is_void {
             self.lineage.meet_command(self.occasion(), self.last_command);
         }
 
@@ -40,7 +42,7 @@ impl<S: Replicated> Machine<S> {
                 self.follow_lineage();
                 return Ok(Some(error));
             }
-        } else if self.previewed.is_void(id) {
+        } else if is_void {
             self.lineage.add_answer(self.index, id, 0);
             self.discard(None);
             return Ok(Some(Error::Panicked("the log records that it has panicked".into())));
@@ -91,13 +93,18 @@ impl<S: Replicated> Machine<S> {
 
         self.note_finished()?;
         self.end_carefully();
-        if is_cache {
-            return Ok(self.pass_over(
-                execution,
-                command,
-                Some(&format!("it fails here: {message}")),
-            ));
+        if self.lineage.is_tentative() {
+            // This state counts only if nobody has answered the command.
+            self.lineage.add_answer(self.index, execution.id, 0);
+            self.dealings.has_doubtful_entries = true;
+            self.warnings.panicked(execution.id, &message);
+            return Ok(Error::Panicked(message));
         }
+        if is_cache {
+            let why = format!("it fails here: {message}");
+            return Ok(self.pass_over(execution, command, Some(&why)));
+        }
+
         self.note_panic(execution.id, &message, command, Cause::Panic);
         if self.lineage.is_dependent() {
             self.follow_lineage();

@@ -11,7 +11,6 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::{Digest, DigestJob, StorageDigests};
 use crate::machine::founding::FoundingReport;
 use crate::machine::programs::{Deployment, ProgramReport};
-use crate::machine::waivers::WaiverReport;
 use crate::machine::{Committed, FaultCell, InnerMachine, Milestone, Standstill};
 use crate::request::requests::{CatchUp, Requests};
 use crate::state::command::{Record, RecordKind};
@@ -130,18 +129,6 @@ impl<S: Replicated> InnerMachine for Machine<S> {
     #[inline]
     fn standstill(&self) -> Option<Standstill> {
         self.requests.borrow().doubts.standstill()
-    }
-
-    fn waivers(&self) -> WaiverReport {
-        let requests = self.requests.borrow();
-        requests.doubts.waivers(|| requests.clock.monotonic_time())
-    }
-
-    fn hear_waivers(&self, report: &WaiverReport) {
-        report.own.inspect(|waiver| self.requests.borrow_mut().doubts.note_waiver(*waiver));
-
-        let run = self.requests.borrow().incarnation;
-        report.suspects.get(&run).inspect(|number| self.waive(**number));
     }
 
     fn founding(&self) -> Option<FoundingReport> {

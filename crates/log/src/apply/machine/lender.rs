@@ -21,7 +21,6 @@ use crate::apply::executor::{Executor, Replicated};
 use crate::machine::digests::{DigestError, DigestJob};
 use crate::machine::founding::FoundingReport;
 use crate::machine::programs::{Deployment, Letter, Needs, Notice, ProgramReport, ProgramSurvey};
-use crate::machine::waivers::WaiverReport;
 use crate::machine::{FaultCell, InnerMachine, Milestone, Standstill, TurnStep};
 use crate::platform::environment::Environment;
 use crate::request::requests::Requests;
@@ -53,7 +52,6 @@ struct Summary {
     used_version: u16,
     has_voided: bool,
     standstill: Option<Standstill>,
-    waivers: WaiverReport,
     founding: Option<FoundingReport>,
     program: Option<ProgramReport>,
 }
@@ -65,7 +63,6 @@ impl Summary {
             used_version: machine.used_version(),
             has_voided: machine.has_voided(),
             standstill: machine.standstill(),
-            waivers: machine.waivers(),
             founding: machine.founding(),
             program: machine.program(),
         }
@@ -431,18 +428,6 @@ impl<S: Replicated> InnerMachine for Lender<S> {
         self.settled().unmet_skip()
     }
 
-    fn hear_waivers(&self, report: &WaiverReport) {
-        let mut keeper = self.keeper.borrow_mut();
-        match keeper.level() {
-            Some(machine) => machine.hear_waivers(report),
-            None if *report == WaiverReport::default() => {}
-            None => {
-                let report = report.clone();
-                keeper.backlog.push(Call::job(move |machine| machine.hear_waivers(&report)));
-            }
-        }
-    }
-
     #[inline]
     fn is_read(&self, command: &[u8]) -> bool {
         Record::is_read(command)
@@ -467,10 +452,6 @@ impl<S: Replicated> InnerMachine for Lender<S> {
     #[inline]
     fn standstill(&self) -> Option<Standstill> {
         self.ask(Machine::standstill, |summary| summary.standstill)
-    }
-
-    fn waivers(&self) -> WaiverReport {
-        self.ask(Machine::waivers, |summary| summary.waivers.clone())
     }
 
     fn founding(&self) -> Option<FoundingReport> {

@@ -1,5 +1,5 @@
 //! How the machine leaves a command out, and carries out the [verdicts](crate::deployment::panics)
-//! in the log. For example, it undoes a command that is void although it has not panicked here.
+//! in the log. For example, a cache that has executed a void command is discarded.
 
 use super::Machine;
 use crate::apply::executor::{Executor, Replicated};
@@ -154,7 +154,8 @@ impl<S: Replicated> Machine<S> {
                 self.retry_aborted();
                 return Err(StateFault::PanicsHere(id));
             }
-            Verdict::Void if !has_panicked => self.undo(id)?,
+            Verdict::Void if !has_panicked && self.lineage.is_dependent() => self.discard(None),
+            Verdict::Void if !has_panicked => return Err(StateFault::ExecutedHere(id)),
             Verdict::Executed | Verdict::Void => {}
         }
 
@@ -163,8 +164,7 @@ impl<S: Replicated> Machine<S> {
         self.previewed.remove(id);
         self.lineage.note_verdict(self.index);
 
-        let mut requests = self.requests.borrow_mut();
-        requests.answers += requests.doubts.settle(id);
+        self.requests.borrow_mut().doubts.settle(id);
         Ok(())
     }
 
@@ -180,61 +180,11 @@ impl<S: Replicated> Machine<S> {
             return;
         }
 
-        let mut requests = self.requests.borrow_mut();
+        let doubts = &mut self.requests.borrow_mut().doubts;
         if is_new {
-            // An authority withholds nothing. Without one, only the proposer shows that the command
-            // is new: an old one may have been read.
-            let is_revocable = self.lineage.term().is_none()
-                && speaker == id.incarnation
-                && requests.was_ready
-                && self.executor.can_revoke(id, requests.answers)
-                && self.entries.withhold(id);
-            let finding = if is_revocable { Finding::Revocable } else { Finding::Final };
-            requests.doubts.inquiries.open(id, finding);
+            doubts.inquiries.open(id, Finding::Final);
         }
-        requests.doubts.note_doubt(id, speaker);
-        drop(requests);
-
-        if is_new {
-            self.release_entries();
-        }
-    }
-
-    /// Gives up the answers of the own commands up to this number, which the log has.
-    #[cold]
-    pub(super) fn waive(&self, number: u64) {
-        let mut requests = self.requests.borrow_mut();
-        let run = requests.incarnation;
-        requests.forget_before(number.saturating_add(1));
-        requests.drop_answers();
-        requests.doubts.waive(run, number, self.index);
-        drop(requests);
-
-        self.release_entries();
-    }
-
-    fn undo(&mut self, id: CommandId) -> Result<(), StateFault> {
-        if self.lineage.is_dependent() {
-            // An authority has the state without it.
-            self.discard(None);
-            return Ok(());
-        }
-
-        // A later command may have panicked only because this one was executed.
-        let mut later = self.head.panics.open.iter();
-        let is_revocable = self.lineage.term().is_none()
-            && self.executor.can_revoke(id, self.requests.borrow().answers)
-            && later.all(|open| self.previewed.is_void(*open))
-            && self.entries.withdraw(id);
-        if !is_revocable {
-            return Err(StateFault::ExecutedHere(id));
-        }
-
-        self.executor.revoke(id)?;
-        self.warnings.undone(id);
-        self.requests.borrow_mut().drop_answers();
-        self.release_entries();
-        Ok(())
+        doubts.note_doubt(id, speaker);
     }
 
     /// The machine is about to take another state, with this head. The answers that wait are lost.

@@ -13,10 +13,8 @@
 //! majority, and gives the other replicas time to object.
 //!
 //! A command that panics in the reference program needs no suspect's word, as
-//! `testdata/models/programs.rs` proves. So the suspects matter only after a change of the program.
-//!
-//! A suspect may be too far behind to reach X. It is then asked for a *waiver*: it gives up the
-//! answers of its commands before the first `Doubt`, and another run vouches for it.
+//! `testdata/models/programs.rs` proves. So the suspects matter only to a program that replays the
+//! commands of another one.
 //!
 //! `testdata/models/verdicts.rs` is the proved model of these rules; change it with them. A test
 //! compiles this file alone, and compares it with that model.
@@ -26,10 +24,6 @@ use std::collections::{BTreeMap, BTreeSet};
 /// These count in milliseconds from when the log has the own `Doubt`. So long may a replica that is
 /// no suspect take to object.
 const OBJECTION_TIMEOUT: u64 = 2000;
-/// The suspects are asked for waivers.
-const WAIVER_TIMEOUT: u64 = 2000;
-/// A run that has offered to undo a command lets it count instead.
-const UNDO_TIMEOUT: u64 = 3000;
 /// A suspect is taken for gone if all members have spoken, and later in any case.
 const SUSPECT_TIMEOUT: u64 = 4000;
 const SILENT_MEMBER_TIMEOUT: u64 = 30_000;
@@ -40,7 +34,7 @@ pub(crate) enum Verdict {
     Doubt,
     Void,
     Executed,
-    /// Clears this run: a panic has aborted it at the same replica, or it has given a waiver.
+    /// Clears this run: a panic has aborted it at the same replica.
     Vouch(u64),
 }
 
@@ -52,8 +46,6 @@ pub(crate) enum Finding {
     /// It was not executed, and no answer at all depends on it: it has panicked in the reference
     /// program, or an operator or an earlier release vouches for all suspects.
     Unanswered,
-    /// It was executed, and can be undone.
-    Revocable,
     /// It was executed, and a client may have seen that.
     Final,
 }
@@ -79,24 +71,15 @@ pub(crate) struct Inquiries<C> {
     open: BTreeMap<u64, Inquiry<C>>,
     positions: BTreeMap<C, u64>,
     opened: u64,
-    /// By run.
-    last_commands: BTreeMap<u64, LastCommand>,
+    /// For each run, how many inquiries were opened before its last command.
+    last_commands: BTreeMap<u64, u64>,
 }
-
-struct LastCommand {
-    number: u64,
-    /// How many inquiries were opened before it.
-    opened: u64,
-}
-
-/// Runs, each with the number of its last command before the first `Doubt`.
-type Suspects = BTreeMap<u64, u64>;
 
 struct Inquiry<C> {
     command: C,
     finding: Finding,
-    /// `None` before the first `Doubt`.
-    suspects: Option<Suspects>,
+    /// The runs that are not cleared; `None` before the first `Doubt`.
+    suspects: Option<BTreeSet<u64>>,
     doubters: BTreeSet<u64>,
     stage: Stage,
 }
@@ -181,17 +164,17 @@ impl<C: Copy + Ord> Inquiries<C> {
                 let suspects = inquiry.suspects.clone();
                 let suspects =
                     suspects.unwrap_or_else(|| runs_since(&self.last_commands, **position));
-                suspects.keys().any(|run| !innocent.contains(run))
+                !suspects.is_subset(innocent)
             }
             Finding::Unanswered => false,
-            Finding::Revocable | Finding::Final => true,
+            Finding::Final => true,
         };
         self.open.iter().filter(has_suspects).map(|(_, inquiry)| inquiry.command)
     }
 
     /// The log has a command of this run. That includes one that has just panicked.
-    pub(crate) fn note_command(&mut self, run: u64, number: u64) {
-        self.last_commands.insert(run, LastCommand { number, opened: self.opened });
+    pub(crate) fn note_command(&mut self, run: u64) {
+        self.last_commands.insert(run, self.opened);
     }
 
     /// The log has a `Doubt` of this run.
@@ -212,33 +195,6 @@ impl<C: Copy + Ord> Inquiries<C> {
         }
     }
 
-    /// No answer of this run to its commands up to `number` depends on the command.
-    pub(crate) fn note_waiver(&mut self, command: C, run: u64, number: u64) {
-        let inquiry = self.positions.get(&command).and_then(|at| self.open.get_mut(at));
-        if let Some(Inquiry { finding: Finding::Panicked { innocent }, suspects, .. }) = inquiry
-            && let Some(last) = suspects.as_ref().and_then(|suspects| suspects.get(&run))
-            && *last <= number
-        {
-            innocent.insert(run);
-        }
-    }
-
-    /// The runs to ask for a waiver, each with the number that it has to reach.
-    pub(crate) fn late_suspects(&self, now: u64) -> Suspects {
-        let is_late = |inquiry: &&Inquiry<C>| {
-            matches!(inquiry.finding, Finding::Panicked { .. })
-                && matches!(inquiry.stage, Stage::Heard(since) if now >= since + WAIVER_TIMEOUT)
-        };
-        let suspects = self.open.values().filter(is_late).flat_map(|inquiry| &inquiry.suspects);
-
-        let mut late = Suspects::new();
-        for (run, number) in suspects.flatten() {
-            let highest = late.entry(*run).or_default();
-            *highest = *number.max(highest);
-        }
-        late
-    }
-
     /// What this run has to add to the log now. It says each thing once.
     pub(crate) fn review(&mut self, facts: Facts) -> Result<Vec<(Verdict, C)>, Undecidable<C>> {
         let mut verdicts = vec![];
@@ -255,9 +211,8 @@ impl<C: Copy + Ord> Inquiries<C> {
 }
 
 /// The runs with a command since the inquiry at this position was opened.
-fn runs_since(last_commands: &BTreeMap<u64, LastCommand>, position: u64) -> Suspects {
-    let later = last_commands.iter().filter(|(_, last)| last.opened > position);
-    later.map(|(run, last)| (*run, last.number)).collect()
+fn runs_since(last_commands: &BTreeMap<u64, u64>, position: u64) -> BTreeSet<u64> {
+    last_commands.iter().filter(|(_, opened)| **opened > position).map(|(run, _)| *run).collect()
 }
 
 impl<C: Copy> Inquiry<C> {
@@ -284,18 +239,11 @@ impl<C: Copy> Inquiry<C> {
 
         match &self.finding {
             Finding::Panicked { innocent } => {
-                let cleared = suspects.extract_if(.., |run, _| innocent.contains(run));
-                cleared.for_each(|(run, _)| say(Verdict::Vouch(run)));
+                let cleared = suspects.extract_if(.., |run| innocent.contains(run));
+                cleared.for_each(|run| say(Verdict::Vouch(run)));
             }
             Finding::Unanswered => suspects.clear(),
-            // This run has not seen who the suspects are, so it cannot leave the command out.
-            Finding::Revocable | Finding::Final => {
-                if waited >= UNDO_TIMEOUT {
-                    say(Verdict::Executed);
-                    self.stage = Stage::Judged;
-                }
-                return Ok(());
-            }
+            Finding::Final => return Ok(()),
         }
 
         let doubters = self.doubters.len();

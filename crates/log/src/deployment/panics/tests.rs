@@ -4,7 +4,7 @@ use super::inquiry::Inquiries;
 use super::*;
 
 /// Follows steps such as `panic X`, `command 1`, `doubt X 1` and `wait 2000`. Returns what the run
-/// says on the way, and `stop` if it has to. Each command has the number 5.
+/// says on the way, and `stop` if it has to.
 fn follow(script: &str) -> String {
     let mut inquiries = Inquiries::<char>::default();
     let mut facts = Facts { own: 0, now: 0, members: 3, answering: 3 };
@@ -18,13 +18,10 @@ fn follow(script: &str) -> String {
         match words[0] {
             "panic" => inquiries.open(command, Finding::Panicked { innocent: runs.collect() }),
             "unanswered" => inquiries.open(command, Finding::Unanswered),
-            "revocable" => inquiries.open(command, Finding::Revocable),
             "final" => inquiries.open(command, Finding::Final),
-            "command" => runs.for_each(|run| inquiries.note_command(run, 5)),
+            "command" => runs.for_each(|run| inquiries.note_command(run)),
             "doubt" => runs.for_each(|run| inquiries.note_doubt(command, run)),
             "vouch" => runs.for_each(|run| inquiries.note_vouch(command, run)),
-            "waiver" => inquiries.note_waiver(command, numbers[0], numbers[1]),
-            "ask" => said.push(format!("{:?}", inquiries.late_suspects(facts.now))),
             "wait" => facts.now += numbers[0],
             "answering" => facts.answering = numbers[0] as usize,
             other => panic!("{other} is no step"),
@@ -56,13 +53,6 @@ fn a_command_is_void_only_if_nobody_can_have_answered_it() {
         ("panic X, command 7, doubt X 0 1 2, vouch X 7", "Doubt X, Void X"),
         ("panic X 7 8, command 7, doubt X 0 1 2", "Doubt X, Vouch(7) X, Void X"),
         ("unanswered X, command 7, doubt X 0 1 2", "Doubt X, Void X"),
-        // Run 2 is far behind.
-        (
-            "panic X, command 2, doubt X 0 1, wait 1999, ask, wait 1, ask, waiver X 2 5",
-            "Doubt X, {}, {2: 5}, Vouch(2) X, Void X",
-        ),
-        ("panic X, command 2, doubt X 0 1, wait 2000, waiver X 2 4", "Doubt X"),
-        ("panic X, command 2, waiver X 2 5, doubt X 0 1, wait 2000", "Doubt X"),
         // Y may panic only because X has.
         (
             "panic X, command 7, panic Y, command 0, doubt X 0 1 2, doubt Y 0 1 2",
@@ -74,32 +64,8 @@ fn a_command_is_void_only_if_nobody_can_have_answered_it() {
         ),
         // It was executed here.
         ("final X, doubt X 1", "Executed X"),
-        ("revocable X, doubt X 0 1 2, wait 2999", "Doubt X"),
-        ("revocable X, doubt X 0 1 2, wait 3000", "Doubt X, Executed X"),
     ] {
         assert_eq!(follow(script), expected, "{script}");
-    }
-}
-
-#[test]
-fn a_waiver_clears_a_run_only_of_the_commands_that_it_has_not_answered() {
-    let id = CommandId { incarnation: 7, number: 5 };
-    let panicked = || Finding::Panicked { innocent: BTreeSet::new() };
-
-    // The command has the index 900. The suspect is at an index, and may have had a panic.
-    for case @ (index, panic, is_cleared) in
-        [(899, None, true), (900, None, false), (950, Some(900), true), (950, Some(901), false)]
-    {
-        let mut suspect = Doubts::default();
-        panic.inspect(|index| suspect.add_panic(id, *index, panicked()));
-        suspect.waive(7, 5, index);
-
-        let mut judge = Doubts::default();
-        judge.add_panic(id, 900, panicked());
-        judge.inquiries.note_command(7, 5);
-        judge.inquiries.note_doubt(id, 0);
-        judge.note_waiver(suspect.waivers(|| 0).own.expect("it has waived"));
-        assert_eq!(judge.inquiries.with_suspects().count(), usize::from(!is_cleared), "{case:?}");
     }
 }
 

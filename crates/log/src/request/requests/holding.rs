@@ -41,7 +41,6 @@ impl<A: Send + 'static> Requests<A> {
 
     fn pass(&mut self, delivery: Delivery) {
         if self.doubts.is_empty() {
-            self.answers += 1;
             delivery();
         } else {
             self.doubts.hold(delivery);
