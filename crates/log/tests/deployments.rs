@@ -96,7 +96,7 @@ fn remove(config: &Config, file: &str) {
     std::fs::remove_file(config.storage.as_ref().unwrap().join(file)).unwrap();
 }
 
-/// Leaves the directory as a kill does, but for the hash of the answers.
+/// Leaves the directory without a stored state, as a kill under load does.
 fn forget_stop(config: &Config) {
     ["stopped", "stopped.state"].into_iter().for_each(|file| remove(config, file));
 }
@@ -179,12 +179,23 @@ fn founders_with_different_states_do_not_begin() {
 }
 
 #[test]
-fn a_replay_with_other_results_needs_the_word_of_the_operator() {
+fn another_program_begins_with_the_stored_state() {
+    let config = stopped_cluster("replay-stored", 1).remove(0);
+    let events = Events::default();
+
+    let state = Extended::<2> { history: vec![], limit: limit(), total: 1000 };
+    let log = events.builder(&config).accept_changed_results().open(state).wait().unwrap();
+    assert_eq!(log.read(|it| (it.total, it.history.len())).wait(), Ok((1508, 0)));
+    assert!(!events.take("initial_state_ignored"));
+}
+
+#[test]
+fn a_replay_by_another_program_needs_the_word_of_the_operator() {
     let config = stopped_cluster("replay-results", 1).remove(0);
+    forget_stop(&config);
     let state = Account::<DOUBLING> { total: 1000, bonus: 0 };
-    assert_fails(open_with(config.clone(), state.clone()).wait(), "give another state");
-    let strict = Account::<STRICT> { total: 1000, bonus: 0 };
-    assert_fails(open_with(config.clone(), strict).wait(), "give another state");
+    let opened = open_with(config.clone(), state.clone()).wait();
+    assert_fails(opened.and_then(|log| total(&log)), "may have answered 3 commands");
 
     let events = Events::default();
     let log = events.builder(&config).accept_changed_results().open(state.clone()).wait().unwrap();
@@ -193,19 +204,6 @@ fn a_replay_with_other_results_needs_the_word_of_the_operator() {
     log.close().wait().unwrap();
 
     assert_eq!(total(&open_with(config, state).wait().unwrap()), Ok(2016));
-}
-
-#[test]
-fn allowed_changes_raise_no_alarm_and_hide_none() {
-    let config = stopped_cluster("replay-allowed", 1).remove(0);
-    let doubling = Extended::<2> { history: vec![], limit: limit(), total: 1000 };
-    assert_fails(open_with(config.clone(), doubling).wait(), "give another state");
-
-    let events = Events::default();
-    let state = Extended::<1> { history: vec![], limit: limit(), total: 1000 };
-    let log = events.builder(&config).open(state).wait().unwrap();
-    assert_eq!(log.read(|it| (it.total, it.history.len())).wait(), Ok((1508, 0)));
-    assert!(!events.take("initial_state_ignored"));
 }
 
 #[test]
@@ -222,11 +220,11 @@ fn programs_that_panic_on_an_old_command_stop_until_the_rollback() {
         matches!(error, RequestError::NotExecuted(Error::Failed(_)))
     };
 
-    // The last replica may lose the majority first. Then it cannot know that there is no verdict.
+    // The last replica may lose the majority first. Then it cannot know that no member has the state.
     wait_until("a majority stops", || logs.iter().filter(has_stopped).count() >= 2);
     for log in &logs {
         if has_stopped(&log) {
-            assert_fails(total(log), "may have answered it");
+            assert_fails(total(log), "may have answered 3 commands");
         }
     }
     logs.iter().for_each(|log| drop(log.close().wait()));
@@ -242,12 +240,13 @@ fn an_operator_can_vouch_for_a_run_that_has_ended() {
     forget_stop(&config);
     let state = Account::<STRICT> { total: 1000, bonus: 0 };
 
-    let log = open_with(config.clone(), state.clone()).wait().unwrap();
+    let replaying = || consenting(config.clone()).accept_changed_results();
+    let log = replaying().open(state.clone()).wait().unwrap();
     wait_until("it stops", || matches!(total(&log), Err(Error::Failed(_))));
     let error = total(&log).unwrap_err().to_string();
     let (_, call) = error.split_once("assume_unanswered(").unwrap();
     let index = call.split_once(')').unwrap().0.parse().unwrap();
 
-    let log = consenting(config).assume_unanswered(index).open(state).wait().unwrap();
+    let log = replaying().assume_unanswered(index).open(state).wait().unwrap();
     assert_eq!(total(&log), Ok(1008));
 }

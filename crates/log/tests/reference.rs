@@ -96,7 +96,7 @@ fn every_cause_of_waiting_has_its_meaning_and_remedy() {
     expect_entries("store-monitoring.md", "`for`", &names);
 }
 
-/// A handle with TLS has all metrics that the store has, and more.
+/// A handle with TLS has all metrics but those about the data of the store.
 #[test]
 fn every_metric_has_its_meaning_and_remedy() {
     let directory = tempfile::tempdir().expect("it is writable");
@@ -117,5 +117,8 @@ fn every_metric_has_its_meaning_and_remedy() {
     log.close().wait().expect("it ends");
 
     let names = after(&text, "# TYPE heardof_").filter_map(|line| line.split(' ').next());
-    expect_entries("store-monitoring.md", "metric", &names.map(String::from).collect());
+    let store = shipped_code(&in_project("crates/store/src/resp/figures.rs"));
+    let of_store = after(&store, "(\"data_").filter_map(|it| it.split('"').next());
+    let names = names.map(String::from).chain(of_store.map(|name| format!("data_{name}")));
+    expect_entries("store-monitoring.md", "metric", &names.collect());
 }

@@ -201,9 +201,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         // A member with another program than the reference is right to refuse.
         let status = self.programs.status_of(source);
         let is_usual = status.is_some_and(|it| it.reference.is_some_and(|id| id != it.id));
-        let event = if is_usual { Event::info } else { Event::warn };
-        let event = event("waits_for_state").with("from", self.name(source));
-        self.events.emit(&event.with("why", why));
+        let event =
+            if is_usual { Event::info("waits_for_state") } else { Event::warn("waits_for_state") };
+        self.events.emit(&event.with("from", self.name(source)).with("why", why));
         self.env.free(Some(self.catch_up.give_up(self.replica.applied(), self.now)));
     }
 

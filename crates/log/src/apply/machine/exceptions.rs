@@ -34,7 +34,12 @@ impl<S: Replicated> Machine<S> {
         // A command that all leave out keeps an exact state exact.
         let is_void = self.previewed.is_void(id);
         if self.lineage.is_dependent() && !is_skipped && !is_void {
-            self.lineage.meet_command(self.occasion(), self.last_command);
+            let occasion = self.occasion();
+            // The state of the orderly stop is lost, and it had this command.
+            if occasion != Occasion::Stored && self.is_recorded() {
+                self.lineage.was_closed = false;
+            }
+            self.lineage.meet_command(occasion, self.last_command);
         }
 
         if !self.lineage.is_cache() || is_skipped {

@@ -64,9 +64,12 @@ impl<S: Replicated> Machine<S> {
             Cause::Abort => progress.zip(victim).is_some_and(|(it, run)| it.was_authority(run)),
             Cause::Recorded => false,
         };
-        was_authority
-            && self.lineage.is_authority()
-            && progress.is_none_or(|progress| self.index > progress.recorded())
+        was_authority && self.lineage.is_authority() && !self.is_recorded()
+    }
+
+    /// Whether an earlier run knew that the reference program has executed the current command.
+    pub(super) fn is_recorded(&self) -> bool {
+        self.records.as_ref().is_some_and(|records| self.index <= records.progress.recorded())
     }
 
     /// Whether the current command has aborted an earlier run. If the directory cannot record that
