@@ -2,7 +2,7 @@
 
 use crate::cluster::{configs, consenting, open_log, open_with};
 use crate::members::{folder, with_disks};
-use heardof_log::{Address, Config, Copies, Entry, Error, Formats, State};
+use heardof_log::{Address, Config, Copies, Entry, Formats, State};
 use heardof_test_support::wait_until;
 use serde::{Deserialize, Serialize};
 use std::process::Command;
@@ -72,7 +72,7 @@ fn a_recovery_skips_a_command_that_has_aborted() {
     let alone = with_disks(1, &folder("abort-skipped"));
     assert_eq!(["100", "200"].map(|amounts| life(&alone, amounts)), [Some(100), None]);
 
-    let builder = consenting(alone[0].clone());
+    let builder = consenting(alone[0].clone()).accept_changed_results();
     let index = builder.inspect(alone[0].storage.as_ref().unwrap()).unwrap().unfinished.unwrap();
     builder.recover_with(Copies::default().skip_command(index), Sum::<false>(0)).unwrap();
     assert_eq!(life(&alone, "1"), Some(101));
@@ -88,8 +88,11 @@ fn an_abort_does_not_void_what_another_replica_has_acknowledged() {
     logs[0].close().wait().unwrap();
     assert_eq!(logs[1].propose(200).wait(), Ok(44));
 
-    // It aborts, and then stops at the verdict.
-    assert_eq!([life(&members, ""), life(&members, "")], [None; 2]);
+    // One run may try the command, and abort.
+    let sums = [(); 3].map(|()| life(&members, ""));
+    assert!(sums.iter().filter(|sum| **sum != Some(44)).all(Option::is_none), "{sums:?}");
+    assert!(sums.iter().flatten().count() >= 2, "{sums:?}");
+
     let repaired = open_log::<Sum<false>>(members[0].clone()).wait().unwrap();
     assert_eq!([&repaired, &logs[1]].map(|log| log.read(|sum| sum.0).wait().unwrap()), [44; 2]);
 }
@@ -120,7 +123,7 @@ fn a_caught_panic_leaves_no_record() {
 
 #[test]
 #[ignore = "slow"]
-fn members_that_differ_in_overflow_checks_follow_the_reference_or_stop() {
+fn members_that_differ_in_overflow_checks_follow_the_reference() {
     let members = configs(3);
     let (sender, events) = channel();
     let builder = consenting(members[2].clone()).on_event(move |it| _ = sender.send(it.event));
@@ -131,10 +134,7 @@ fn members_that_differ_in_overflow_checks_follow_the_reference_or_stop() {
     wait_until("there is a reference", || events.try_iter().any(|event| event == "reference"));
     assert_eq!(checked.propose(0).wait(), Ok(100));
 
-    assert_eq!(checked.propose(200).wait(), Err(Error::Unknown));
-    wait_until("it stops", || {
-        let error = checked.read(|sum| sum.0).wait().expect_err("it has another sum");
-        error.to_string().contains("panics here, but another replica has executed it")
-    });
+    assert_eq!(checked.propose(200).wait(), Ok(44));
+    assert_eq!(checked.read(|sum| sum.0).wait(), Ok(44));
     assert_eq!(wrapping[1].read(|sum| sum.0).wait(), Ok(44));
 }

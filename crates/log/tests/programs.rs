@@ -143,14 +143,17 @@ fn a_kill_of_all_under_load_needs_the_old_program_or_consent() {
         old.iter().zip(&configs).for_each(|(log, config)| kill(log, config));
 
         let opening = Vec::from_iter(configs.iter().map(|it| open_log::<Sum<STRICT>>(it.clone())));
-        let logs = Vec::from_iter(opening.into_iter().map(|log| log.wait().unwrap()));
+        let opened = Vec::from_iter(opening.into_iter().map(|log| log.wait()));
         let is_advice = |error: &String| error.contains("HEARDOF_ACCEPT_CHANGED_RESULTS=");
         let error = wait_for("one stops", || {
-            let mut reads = logs.iter().map(|log| log.read(|_| ()).timeout(PATIENCE).wait());
-            reads.find_map(|read| read.err().map(|it| it.to_string()).filter(is_advice))
+            let mut errors = opened.iter().filter_map(|log| match log {
+                Ok(log) => log.read(|_| ()).timeout(PATIENCE).wait().err().map(|it| it.to_string()),
+                Err(error) => Some(error.to_string()),
+            });
+            errors.find(is_advice)
         });
         assert!(error.contains("2 commands"), "{error}");
-        logs.iter().for_each(|log| drop(log.close().wait()));
+        opened.iter().flatten().for_each(|log| drop(log.close().wait()));
 
         let events = Events::default();
         let new = if consents {

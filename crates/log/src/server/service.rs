@@ -181,7 +181,12 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
 
     fn client(&mut self, client: ClientId, what: FromClient<'_>) -> Option<usize> {
         match what {
-            FromClient::Bytes(_) if self.replica.has_failed() => Some(0),
+            // The report of a conflict may need a new link, and so the proof of the secret.
+            FromClient::Bytes(_)
+                if self.replica.has_failed() && self.peers.at(client).is_none() =>
+            {
+                Some(0)
+            }
             FromClient::Bytes(bytes) => self.handle_client_bytes(client, bytes),
             // Only the names in a certificate count.
             FromClient::Vouched => None,

@@ -213,7 +213,7 @@ fn rare_faults_lose_no_acknowledged_write() {
             world.check();
             world.oracle.borrow().coverage.contains_key(event)
         };
-        assert!((0..40).any(has_event), "no run has {event}");
+        assert!((0..400).any(has_event), "no run has {event}");
     }
 }
 

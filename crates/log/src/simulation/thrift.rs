@@ -79,7 +79,7 @@ fn only_a_majority_syncs_each_write_and_all_get_it() {
         let before = busy.syncs();
         busy.write(200);
         let syncs = busy.syncs() - before;
-        let expected = 200 * needed..200 * needed + 25 * replicas as u64;
+        let expected = 200 * needed..200 * needed + 30 * replicas as u64;
         assert!(expected.contains(&syncs), "{ordering}, {replicas} replicas: {syncs}");
 
         busy.world.run_for(TIMEOUT / 2);

@@ -137,6 +137,14 @@ impl<S: Replicated> Machine<S> {
         ProgramReport { status, term: lineage.term_number(), rank, details: Some(details) }
     }
 
+    /// Whether a majority runs this program, and an authority can hand over to it.
+    fn is_successor(&self, own: &ProgramReport) -> bool {
+        let survey = &self.dealings.survey;
+        let all = survey.peers.iter().map(|peer| &peer.report).chain([own]);
+        common_program(all, survey.members) == Some(self.lineage.id)
+            && self.dealings.authorities(own.term).any(|peer| peer.report.details.is_some())
+    }
+
     fn route(&self) -> Route {
         let Machine { lineage, dealings, .. } = self;
         if dealings.unsurveyed_since.is_some() || dealings.respite.holds_commands() {
@@ -157,6 +165,11 @@ impl<S: Replicated> Machine<S> {
                 dealings.authorities(term + 1).any(|it| it.report.status.id != lineage.id);
             let holds = yields || is_behind || dealings.unstored.is_some();
             return if holds { Route::Hold } else { Route::Log };
+        }
+
+        // An answer here may be the signal to stop the last member that has the state.
+        if !dealings.survey.is_ready && self.is_successor(&self.report()) {
+            return Route::Hold;
         }
 
         let mut authorities = dealings.authorities(term).filter(|_| term > 0);
@@ -383,15 +396,13 @@ impl<S: Replicated> Machine<S> {
     }
 
     fn obstacle(&mut self, own: &ProgramReport, lacks_source: bool, now: u64) -> Option<Obstacle> {
+        let is_successor = self.is_successor(own);
         let Machine { lineage, dealings, .. } = self;
         if let Some(why) = &dealings.unreadable {
             return Some(Obstacle::Unreadable(why[..].into()));
         }
 
         // The member that completes a majority is ready when its program has become the reference.
-        let all = dealings.survey.peers.iter().map(|peer| &peer.report).chain([own]);
-        let is_successor = common_program(all, dealings.survey.members) == Some(lineage.id)
-            && dealings.authorities(own.term).any(|peer| peer.report.details.is_some());
         let is_arriving = lineage.is_dependent() && (is_successor || !lineage.has_joined);
         let is_held = own.term > 0 && *self.requests.borrow().route() == Route::Hold;
 
