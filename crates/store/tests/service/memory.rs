@@ -131,7 +131,7 @@ fn a_recovery_skips_a_command_that_ends_the_replica() {
     let (address, directory) = (cluster.client_addresses[0], storage.join("0"));
     let config = Config {
         storage: Some(directory.clone()),
-        ..Config::new(0, vec![cluster.peers[0].into()], vec![address.into()])
+        ..Config::new(0, vec![cluster.peers[0]], vec![address])
     };
 
     let has_died = Arc::new(AtomicBool::new(false));

@@ -140,7 +140,7 @@ pub(super) fn random_request(
         (0..count).map(|k| WORDS[if k == 0 && next(4) > 0 { next(5) } else { next(WORDS.len()) }]);
     let mut words: Vec<&[u8]> =
         [command.name].into_iter().chain(arguments).map(str::as_bytes).collect();
-    if step % 4 == 0 {
+    if step.is_multiple_of(4) {
         words = SHAPES[next(SHAPES.len())]
             .split(' ')
             .map(|word| if word == "?" { WORDS[next(5)] } else { word }.as_bytes())
