@@ -266,13 +266,15 @@ impl Journal {
             || self.size > MUCH
             || replica.applied() + AHEAD / 2 > self.reserved;
         // Without it a restart before the first vote would count as the loss of the disk.
-        let has_place = replica.votes_from() != self.votes_from
-            || *replica.membership.standing() != self.standing;
+        let has_place = || {
+            replica.votes_from() != self.votes_from
+                || *replica.membership.standing() != self.standing
+        };
         // A removed replica exits when the others have stored the change.
         let has_members = self.sealed_epoch != replica.members().epoch;
         // The next segment starts only after its seal is durable.
         let has_seal = (self.sealed + 1..=self.noted).contains(&replica.segment().first);
-        (urgent || has_place || has_members || has_seal).then(|| self.seal(replica))
+        (urgent || has_members || has_seal || has_place()).then(|| self.seal(replica))
     }
 
     /// Like [`write`](Journal::write), for a replica that is about to exit: its next start is to

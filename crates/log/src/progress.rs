@@ -380,8 +380,11 @@ impl Heartbeat {
 
     pub(crate) fn parse(text: &str) -> Option<Heartbeat> {
         let mut beat = Heartbeat::default();
+        let mut words = Vec::with_capacity(16);
         for line in text.strip_prefix(MARK)?.lines().skip(1) {
-            match line.split(' ').collect::<Vec<_>>()[..] {
+            words.clear();
+            words.extend(line.split(' '));
+            match words[..] {
                 ["from", identity, applied, version, ..] => {
                     beat.from = Some(Sender {
                         identity: identity.parse().ok()?,

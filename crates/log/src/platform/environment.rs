@@ -4,7 +4,6 @@
 //! The simulation implements these traits, and so runs the code that ships.
 
 use super::fs::{FileSystem, OsFiles};
-use heardof_net::Deadline;
 use std::cell::Cell;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -279,10 +278,9 @@ impl System for Os {
     }
 
     fn monotonic_time(&self) -> u64 {
-        // The driver offers its monotonic clock as deadlines.
-        const SPAN: Duration = Duration::from_secs(50 * 365 * 24 * 60 * 60);
-        static END: LazyLock<Deadline> = LazyLock::new(|| Deadline::after(SPAN));
-        SPAN.saturating_sub(END.remaining().unwrap_or_default()).as_millis() as u64
+        static START: LazyLock<u64> = LazyLock::new(heardof_net::steady_time);
+        let start = *START;
+        self.steady_time().saturating_sub(start) / 1_000_000
     }
 
     fn random(&self) -> u64 {
