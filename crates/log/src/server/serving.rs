@@ -124,6 +124,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             let is_current =
                 slot <= self.replica.applied() && self.replica.machine().standstill().is_none();
             match self.gift() {
+                // Commands wait until one member has it, which is sooner without a second transfer.
+                Gift::Bequest(bequest) if self.outgoing.streams.is_taken(bequest.slot, to) => {}
                 Gift::Bequest(bequest) => return self.offer_stream(to, resumed, bequest.slot),
                 Gift::Present if is_current => return self.offer_stream(to, resumed, slot),
                 Gift::Present | Gift::Nothing => {}

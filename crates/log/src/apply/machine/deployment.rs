@@ -39,7 +39,7 @@ pub(super) struct Dealings<S: Replicated> {
     bid: Bid,
     /// The term that begins with the next slot.
     pub(super) pending: Option<ProgramTerm>,
-    bequest: Option<Bequest>,
+    pub(super) bequest: Option<Bequest>,
     /// The program has changed. Commands wait until a majority stores the state up to this index.
     pub(super) unstored: Option<u64>,
 
@@ -414,7 +414,9 @@ impl<S: Replicated> Machine<S> {
             return None;
         }
 
-        let is_lost = lacks_source && own.rank == Rank::Cache;
+        // A member that has yet to report this term may be freezing its state.
+        let are_current = dealings.survey.peers.iter().all(|peer| peer.report.term >= own.term);
+        let is_lost = lacks_source && are_current && own.rank == Rank::Cache;
         Some(if is_lost {
             Obstacle::Unreplayable(self.lineage.gap().into())
         } else {

@@ -7,9 +7,10 @@ use crate::apply::entries::first_index;
 use crate::apply::executor::{Executor, Replicated};
 use crate::deployment::panics::Doubts;
 use crate::deployment::progress::ProgressFile;
-use crate::deployment::stopped::{Description, Stopped};
+use crate::deployment::stopped::{Description, FrozenState, Stopped};
 use crate::machine::InnerMachine;
 use crate::machine::digests::Digest;
+use crate::machine::programs::Bequest;
 use crate::note::Notes;
 use crate::note::earlier_digest::EarlierDigest;
 use crate::program_id::ProgramId;
@@ -75,7 +76,11 @@ impl<S: Replicated> Machine<S> {
             return Ok(());
         }
         if let Some(stopped) = stopped {
-            self.resume_from(&stopped)?;
+            // Reading a large state takes long, but is no hang.
+            let outer = self.activity.suspend();
+            let resumed = self.resume_from(&stopped);
+            self.activity.resume(outer);
+            resumed?;
         }
 
         // Data of earlier releases may have no stored state. They have left digests instead.
@@ -135,9 +140,7 @@ impl<S: Replicated> Machine<S> {
         }
         let is_better =
             |head: &super::Head| !is_exact || head.term.as_ref().is_none_or(|it| it.is_exact());
-        let outer = self.activity.suspend();
         let installed = self.executor.install_if(reader, &is_better);
-        self.activity.resume(outer);
         let Some(head) = installed.or_else(|it| if is_exact { Ok(None) } else { Err(it) })? else {
             return Ok(());
         };
@@ -250,8 +253,14 @@ impl<S: Replicated> Machine<S> {
             Description { index, program: self.lineage.id, digest: Digest::new(None, 0) };
         let head = self.stored_head();
         // A state that panics here is not stored, as after a crash.
-        let freeze =
-            || catch_unwind(AssertUnwindSafe(|| self.executor.freeze(head.clone()))).ok()?;
+        let freeze = || match &self.dealings.bequest {
+            // No command has followed it, and commands wait for this.
+            Some(Bequest { state, fault, .. }) if index == self.lineage.term_number() => {
+                let (writer, fault) = (state.clone(), fault.clone());
+                Some(FrozenState { writer, fault, digest: Box::new(|| None) })
+            }
+            _ => catch_unwind(AssertUnwindSafe(|| self.executor.freeze(head.clone()))).ok()?,
+        };
 
         let outer = self.activity.suspend();
         self.records

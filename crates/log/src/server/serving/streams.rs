@@ -108,6 +108,13 @@ impl Streams {
         self.streams.is_empty()
     }
 
+    /// Whether the state before this slot is offered to another replica, and not to this one.
+    pub(crate) fn is_taken(&self, slot: u64, asker: ClientId) -> bool {
+        let streams = || self.streams.iter().filter(|stream| stream.source.slot == slot);
+        let is_offered = |id: &u64| streams().any(|stream| stream.source.id == *id);
+        self.offered.values().any(is_offered) && !self.offered.get(&asker).is_some_and(is_offered)
+    }
+
     /// Sends what is written.
     pub(crate) fn send(&mut self, clients: &mut impl Network, backlog: &mut Backlog, now: u64) {
         let tells = now >= self.told_at;
