@@ -210,6 +210,10 @@ impl ProgramReport {
         self.rank == Rank::Authority && self.term >= term
     }
 
+    pub(crate) fn has_joined(&self) -> bool {
+        self.details.is_some_and(|details| details.has_joined)
+    }
+
     pub(crate) fn base(&self) -> u64 {
         self.details.map_or(0, |details| details.base)
     }

@@ -97,12 +97,20 @@ impl<S: InnerMachine> Replica<S> {
     fn has_to_propose(&self) -> bool {
         !self.commands.are_sent()
             || !self.forwarded.to_propose.is_empty()
-            || self.proposals.empty_slots > 0
+            || self.fills_slots()
             || self.membership.has_proposal()
             || self.leadership.successor.is_some()
             || self.choice.switch().is_some()
             || self.clock.has_correction()
             || self.clock.has_downtime()
+    }
+
+    /// Whether slots are to be decided without commands. Once another leader is elected, the clients
+    /// of all other replicas wait for the rest of this term.
+    #[inline]
+    fn fills_slots(&self) -> bool {
+        self.proposals.empty_slots > 0
+            || self.leadership.terms().len() > 1 && self.proposer() != self.me
     }
 
     #[inline]
@@ -115,7 +123,7 @@ impl<S: InnerMachine> Replica<S> {
             && self.may_vote_in(slot)
             && self.voting.may_lead(slot)
             && !self.clock.is_waiting()
-            && (self.may_set_time() || !self.proposals.are_open() || self.proposals.empty_slots > 0)
+            && (self.may_set_time() || !self.proposals.are_open() || self.fills_slots())
     }
 
     /// Whether this replica has applied all commands before its next slot, or has timed them itself.

@@ -403,7 +403,12 @@ impl<S: Replicated> Machine<S> {
         }
 
         // The member that completes a majority is ready when its program has become the reference.
-        let is_arriving = lineage.is_dependent() && (is_successor || !lineage.has_joined);
+        // It also waits for a second member with the state, because it may be stopped next.
+        let heirs = dealings.survey.peers.iter().map(|peer| &peer.report);
+        let is_alone = dealings.authorities(own.term).next().is_none()
+            && heirs.filter(|it| it.status.id == lineage.id).any(ProgramReport::has_joined);
+        let is_arriving = lineage.is_dependent() && (is_successor || !lineage.has_joined)
+            || lineage.is_authority() && is_alone && own.term > 0;
         let is_held = own.term > 0 && *self.requests.borrow().route() == Route::Hold;
 
         let is_ready = dealings.survey.is_ready;

@@ -61,7 +61,7 @@ impl Succession {
             return Decision::Wait;
         }
         if lineage.is_authority() {
-            let readers = all.clone().filter(|it| it.details.is_some_and(|it| it.has_joined));
+            let readers = all.clone().filter(|it| it.has_joined());
             let successor = common_program(readers, survey.members).filter(|id| *id != lineage.id);
             // The rules of release 0.1.7 end when no member has it any more.
             let is_outdated = lineage.term().is_some_and(|term| term.is_earlier())
