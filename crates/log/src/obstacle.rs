@@ -184,7 +184,7 @@ impl fmt::Display for Obstacle {
             ),
             Obstacle::Confirmation => f.write_str(
                 "the members run different programs, and this replica waits for the state or the \
-                 answers of the reference program; start the members that are down",
+                 answers of the reference program; if a member with that program is down, start it",
             ),
             Obstacle::Unreplayable(gap) => gap.fmt(f),
             Obstacle::Unreadable(why) => {

@@ -9,7 +9,7 @@ use super::{
     AGAIN, MAX_REQUEST, NEW, PART, SAYS, SEED, THREE, TOGETHER, UNTOUCHED, WAIT, WATCH_KEYS,
     put_bulk, put_request,
 };
-use crate::store::capacity::{parse_bytes, put_limit};
+use crate::store::capacity::{is_reserved, parse_bytes, put_limit};
 use crate::store::commands::{Command, CommandKind, Group, Growth, find, refusal};
 use crate::store::forecast::{Basis, TOO_LARGE};
 use crate::store::parts::{HEAD, part};
@@ -359,6 +359,10 @@ impl Speaker {
             }
             return self.says(replica, &refusal(words).unwrap_or_default());
         };
+        if command.group == Group::Locks && words[1..].iter().any(|name| is_reserved(name)) {
+            self.together.iter_mut().for_each(|together| together.spoilt = true);
+            return self.says(replica, "-ERR this name is reserved; use CONFIG SET maxmemory");
+        }
         if command.name == "INFO" {
             let text = info(replica);
             if self.open == 0

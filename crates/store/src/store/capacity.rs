@@ -60,6 +60,11 @@ impl Store {
     }
 }
 
+/// Whether a client would change the setting with this owner or lock.
+pub(crate) fn is_reserved(name: &[u8]) -> bool {
+    name == OWNER || name.starts_with(PREFIX.as_bytes())
+}
+
 /// A number of bytes, such as `100mb`.
 pub(crate) fn parse_bytes(word: &[u8]) -> Option<usize> {
     let text = str::from_utf8(word).ok()?;

@@ -33,6 +33,9 @@ const OVERDUE: u64 = 2000;
 /// Differences are reported at most once in this time.
 const REPORT_INTERVAL: u64 = 10_000;
 
+/// Reads wait for a copy of the state, and not for the confirmation of an index.
+const NEXT_COPY: u64 = u64::MAX;
+
 /// What a replica has under way because of its lineage.
 pub(super) struct Dealings<S: Replicated> {
     succession: Succession,
@@ -105,6 +108,7 @@ impl<S: Replicated> Dealings<S> {
         self.asked = None;
         self.ahead = None;
         self.unreadable = None;
+        self.waiting.take_if(|(_, cause)| *cause == NEXT_COPY);
     }
 
     fn authorities(&self, term: u64) -> impl Iterator<Item = &Peer> + Clone {
@@ -359,8 +363,16 @@ impl<S: Replicated> Machine<S> {
         if is_stored(&&own) && (is_safe || self.last_command > own.term) {
             dealings.unstored = None;
         }
-        if dealings.authorities(own.term).any(|peer| is_stored(&&peer.report)) {
+
+        // A further heir needs the bequest if the first authority fails.
+        let mut heirs = peers.iter().filter(|it| Some(it.report.status.id) == lineage.reference());
+        if dealings.authorities(own.term).any(|peer| is_stored(&&peer.report))
+            && heirs.all(|peer| peer.report.is_authority_since(own.term))
+        {
             dealings.bequest = None;
+        }
+        if lineage.is_authority() {
+            dealings.differences = 0;
         }
         lineage.keep_tally(*has_strangers || dealings.unstored.is_some(), self.last_command);
     }
@@ -412,7 +424,11 @@ impl<S: Replicated> Machine<S> {
         let is_held = own.term > 0 && *self.requests.borrow().route() == Route::Hold;
 
         let is_ready = dealings.survey.is_ready;
-        let cause = if is_held || is_arriving && !is_ready { Some(0) } else { dealings.asked };
+        let cause = match lineage.access(self.last_command) {
+            _ if is_held || is_arriving && !is_ready => Some(0),
+            Access::Closed if own.term > 0 => Some(NEXT_COPY),
+            _ => dealings.asked,
+        };
         dealings.waiting.take_if(|(_, before)| Some(*before) != cause);
         let (since, cause) = *dealings.waiting.get_or_insert((now, cause?));
         if now < since + OVERDUE && (is_ready || cause > 0) {
