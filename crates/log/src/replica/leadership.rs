@@ -216,13 +216,19 @@ impl Leadership {
 impl<S: InnerMachine> Replica<S> {
     /// The leader that was elected last. It may lead from a slot on that is not applied yet.
     pub fn leader(&self) -> Pid {
-        self.acting_leader().unwrap_or_else(|| self.leadership.last().leader)
+        self.acting_leader().or(self.last_leader()).unwrap_or_else(|| self.next_other(0))
     }
 
     /// The same; `None` under an algorithm.
     #[inline]
     pub(crate) fn elected(&self) -> Option<Pid> {
-        (!self.has_algorithm()).then(|| self.leadership.last().leader)
+        self.last_leader().filter(|_| !self.has_algorithm())
+    }
+
+    /// `None` if the state is of an earlier epoch, whose leader has a process id that is gone.
+    #[inline]
+    fn last_leader(&self) -> Option<Pid> {
+        Some(self.leadership.last().leader).filter(|leader| leader.index() < self.membership.n())
     }
 
     /// The first slot of that leader, unless an algorithm orders the log.
@@ -375,5 +381,23 @@ impl<S: InnerMachine> Replica<S> {
         if self.leader() == self.me && successor < self.membership.n() as u64 {
             self.hand_over(Pid::new(successor as usize));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::members::Members;
+    use crate::machine::Plain;
+    use std::net::SocketAddr;
+
+    #[test]
+    fn the_leader_is_a_member_although_the_state_is_of_a_larger_cluster() {
+        let mut replica = Replica::new(Pid::new(3), 5, 7, Plain::default());
+        replica.leadership.elect(WINDOW, Pid::new(4));
+
+        let peers = [1, 2, 3, 4].map(|port| SocketAddr::from(([127, 0, 0, 1], port)));
+        replica.seat(Pid::new(2), &Members { epoch: 1, ..Members::first(&peers, &peers) });
+        assert_eq!((replica.elected(), replica.leader()), (None, Pid::new(0)));
     }
 }

@@ -187,6 +187,12 @@ impl World {
             // counts as bytes sent. A journal stores them, and first fills its file if it must grow.
             usage.written_bytes = usage.written_bytes.saturating_sub(2 * usage.sent_bytes);
         }
+        if self.shape.size_divisor > 1 {
+            // The first journal is scaled down, and slots are not. So it has to grow for long
+            // commands, and is filled before it takes them.
+            let filled = self.hosts.len() as u64 * usage.command_bytes;
+            usage.written_bytes = usage.written_bytes.saturating_sub(filled);
+        }
         conditions.judge(&usage);
         self.count("runs with limited resources");
 
