@@ -44,7 +44,7 @@ impl<S: StateMachine> Bare<S> {
         self.position.index += 1;
         let index = self.position.index;
         if !self.skips.is_empty() && self.skips.remove(&index) {
-            return self.events.emit(&self.event("command_skipped", command));
+            return self.events.emit(&self.about(command, Event::warn("command_skipped")));
         }
 
         self.activity.enter_command(index);
@@ -63,16 +63,15 @@ impl<S: StateMachine> Bare<S> {
         let stored = self.activity.unfinished.record(self.position, &|| true);
         let why = "it may exhaust the memory; if no replica can finish it, see `heardof manual \
                    log-failures#skip-the-command-in-a-recovery`";
-        self.events.emit(&self.event("command_hazardous", command).with("why", why));
+        self.events.emit(&self.about(command, Event::warn("command_hazardous")).with("why", why));
         if let Err(error) = stored {
             self.events.emit(&Event::warn("unfinished_not_stored").with("why", error));
         }
     }
 
     #[cold]
-    fn event(&self, name: &'static str, command: &[u8]) -> Event {
-        let event = Event::warn(name).with("index", self.position.index);
-        event.with("command", self.machine.describe(command))
+    fn about(&self, command: &[u8], event: Event) -> Event {
+        event.with("index", self.position.index).with("command", self.machine.describe(command))
     }
 }
 

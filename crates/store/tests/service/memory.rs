@@ -23,11 +23,10 @@ fn a_full_store_refuses_writes_at_every_replica_and_deletes() {
     let cluster = Cluster::start(3);
     let [first, second, third] = cluster.client_addresses[..] else { panic!("there are three") };
     assert_eq!(answer(first, "LEASE worker 100000"), "+OK");
+    assert!(answer(first, "LOCK heardof:maxmemory=0 worker").contains("reserved"));
     assert_eq!(answer(first, "SETRANGE large 2000000 x"), ":2000001");
     assert_eq!(answer(first, "CONFIG SET maxmemory 1mb"), "+OK");
-    for request in ["END heardof:settings", "LOCK heardof:maxmemory=0 worker"] {
-        assert!(answer(first, request).contains("reserved"), "{request}");
-    }
+    assert!(answer(first, "END heardof:settings").contains("reserved"));
 
     for address in [second, third] {
         wait_until("it has the limit", || metric(address, "data_limit_bytes") == Some(1 << 20));
