@@ -88,10 +88,9 @@ fn an_abort_does_not_void_what_another_replica_has_acknowledged() {
     logs[0].close().wait().unwrap();
     assert_eq!(logs[1].propose(200).wait(), Ok(44));
 
-    // One run may try the command, and abort.
+    // The first run may try the command before it meets an authority, and abort.
     let sums = [(); 3].map(|()| life(&members, ""));
-    assert!(sums.iter().filter(|sum| **sum != Some(44)).all(Option::is_none), "{sums:?}");
-    assert!(sums.iter().flatten().count() >= 2, "{sums:?}");
+    assert!(matches!(sums, [None | Some(44), Some(44), Some(44)]), "{sums:?}");
 
     let repaired = open_log::<Sum<false>>(members[0].clone()).wait().unwrap();
     assert_eq!([&repaired, &logs[1]].map(|log| log.read(|sum| sum.0).wait().unwrap()), [44; 2]);

@@ -236,6 +236,7 @@ impl Lineage {
     /// A copy can be had, so no replay is needed.
     pub(crate) fn meet_authority(&mut self) {
         self.has_met_authority = true;
+        self.was_closed = false;
         if matches!(self.fidelity, Fidelity::Replayed | Fidelity::Tentative) {
             self.discard();
         }

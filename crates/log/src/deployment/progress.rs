@@ -6,7 +6,7 @@
 //!   progress 1 CHECKSUM
 //!   program ID                  the program of the last run; the lines after the next two are about it
 //!   attested TERM INDEX SUM     how far this replica has come as an authority; the sum is for 0.1.7
-//!   closed                      it has been no authority since it has stored its state at a stop
+//!   closed                      it has been and met no authority since it has stored its state at a stop
 //!   authorities RUN RUN..       the last runs that were authorities
 //!   starts COUNT                how many runs in a row have died young
 //!   inside INDEX                the command that is being executed, in a run after such a death

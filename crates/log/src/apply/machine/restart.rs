@@ -236,7 +236,9 @@ impl<S: Replicated> Machine<S> {
         self.store_state();
         self.records.iter_mut().for_each(|records| records.stopped.collect(true, 0));
 
-        let is_closed = self.has_stored(self.lineage.base(self.last_command));
+        // The next run would try the journal of a cache, and could abort in it at each start.
+        let is_stored = self.has_stored(self.lineage.base(self.last_command));
+        let is_closed = is_stored && self.lineage.is_exact();
         self.records.iter_mut().for_each(|records| records.progress.set_closed(is_closed));
     }
 
