@@ -92,8 +92,15 @@ fn an_abort_does_not_void_what_another_replica_has_acknowledged() {
     let sums = [(); 3].map(|()| life(&members, ""));
     assert!(matches!(sums, [None | Some(44), Some(44), Some(44)]), "{sums:?}");
 
-    let repaired = open_log::<Sum<false>>(members[0].clone()).wait().unwrap();
-    assert_eq!([&repaired, &logs[1]].map(|log| log.read(|sum| sum.0).wait().unwrap()), [44; 2]);
+    // After an abort, the first start stops at the verdict.
+    let repaired = || {
+        let log = open_log::<Sum<false>>(members[0].clone()).wait().ok()?;
+        let sum = log.read(|sum| sum.0).wait();
+        let _ = log.close().wait();
+        sum.ok()
+    };
+    assert_eq!(repaired().or_else(repaired), Some(44));
+    assert_eq!(logs[1].read(|sum| sum.0).wait(), Ok(44));
 }
 
 #[test]
