@@ -88,7 +88,7 @@ heardof_core::bugs! {
     CachePromoted "cache-promoted",
     /// A read sees a cache before an authority has confirmed its answers.
     AnswersUnconfirmed "answers-unconfirmed",
-    /// A replica with another program proposes its commands itself.
+    /// A replica with another program proposes its commands itself, and an unreadable one stops others.
     CommandsUnpassed "commands-unpassed",
     /// Replicas of different clusters work together.
     IdentityUnchecked "identity-unchecked",

@@ -86,7 +86,9 @@ impl<S: Replicated> Machine<S> {
             }
             // The earlier program has proposed it just before the takeover, and nobody answers it.
             Failure::Fault(fault @ StateFault::Command { .. })
-                if is_cache || self.is_reference_panic(Cause::Panic) =>
+                if is_cache
+                    || self.is_reference_panic(Cause::Panic)
+                        && !injected(Bug::CommandsUnpassed) =>
             {
                 fault.to_string()
             }
