@@ -19,7 +19,8 @@ static uint64_t nanoseconds, step;
 __attribute__((constructor)) static void start(void) {
     clock_gettime(CLOCK_REALTIME, &wall_start);
     clock_gettime(CLOCK_MONOTONIC, &monotonic_start);
-    step = atol(getenv("NANOSECONDS_PER_READING") ?: "5000");
+    // With a divisor of a millisecond, the same call could meet every tick, and seem slow.
+    step = atol(getenv("NANOSECONDS_PER_READING") ?: "4973");
     is_main_thread = 1;
 }
 
