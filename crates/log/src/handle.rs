@@ -21,7 +21,7 @@ pub use queue::MAX_QUEUED;
 pub use reads::Stale;
 pub use running_read::is_read_abandoned;
 pub use status::{Status, Watch};
-pub use subscription::{Applied, Subscription};
+pub use subscription::{Applied, Steps, Subscription};
 
 use crate::apply::executor::{Executor, Replicated};
 use crate::config::settings::Settings;
@@ -279,6 +279,11 @@ impl<S: Replicated> Log<S> {
         reply: Reply<S::Answer>,
         bytes: &mut Vec<u8>,
     ) -> Option<Proposal<S::Answer>> {
+        if let Err(why) = S::Executor::check(command) {
+            reply.reject(Error::Refused(why.into()), &self.0.0.settings.meters);
+            return None;
+        }
+
         bytes.clear();
         if let Some(stamp) = self.0.0.stamp() {
             stamp::write(stamp, bytes);

@@ -65,6 +65,8 @@
 //! | start a replica | [`Log::open`] with a [`Config`]; [`Builder`] for further settings; [`Start`] to join a cluster |
 //! | define the state | [`State`] in memory; [`DiskState`] with its own storage; the module `sqlite` |
 //! | write and read | [`Log::propose`], [`Log::read`], [`Error`] |
+//! | act when a deadline passes | [`State::due`], [`State::on_timer`], [`Log::read_timed`] |
+//! | learn the index of a command | [`Entry::index`], [`WithReceipts`] |
 //! | retry a command safely | [`Log::submit_once`], [`RequestId`] |
 //! | follow the applied commands | [`Log::subscribe`] |
 //! | monitor it | [`Status`], [`Health`], [`Metrics`], [`Event`] |
@@ -136,7 +138,7 @@ pub use cluster::probation::RunningCluster;
 pub use config::{Config, Setup};
 pub use events::{Event, Level};
 pub use handle::{Applied, LocalReplica, Log, MAX_QUEUED, Operation, Stale, Status, Subscription};
-pub use handle::{Watch, is_read_abandoned};
+pub use handle::{Steps, Watch, is_read_abandoned};
 pub use heardof_net::{Address, NetError, Served, SharedThread};
 pub use heardof_node::{Unproved, UnprovedCause};
 pub use machine::{
@@ -160,6 +162,7 @@ pub use state::command::MAX_PROPOSAL;
 pub use state::disk_state::{
     Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError, ViewOnDisk,
 };
+pub use state::receipt::{Receipt, WithReceipts};
 pub use state::{Answers, Entry, State};
 
 /// Identifies the version of the log. Replicas with another fingerprint are refused.

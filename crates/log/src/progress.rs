@@ -151,6 +151,8 @@ pub struct Health {
     pub cluster: Option<ClusterId>,
     pub(crate) formats: Formats,
     pub(crate) versions: VersionSurvey,
+    /// A member or a learner runs release 0.1.7, or not all have had the time to say so.
+    pub(crate) may_have_earlier_release: bool,
     /// It serves, and no replica has reported more slots than it has applied.
     pub(crate) is_caught_up: bool,
     /// How many other members and learners answer, and have applied no slot.

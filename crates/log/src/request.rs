@@ -14,6 +14,7 @@ pub(crate) mod request_id;
 pub(crate) mod requests;
 pub(crate) mod retained;
 pub(crate) mod service_clock;
+pub(crate) mod timer;
 pub(crate) mod version;
 pub(crate) mod waiters;
 

@@ -25,6 +25,7 @@
 //! | `failing_node`, `fallback` | algorithms that stall, halt or panic; the forced seals that follow |
 //! | `costs`, `thrift` | the syncs of reads and of an idle cluster; the pause when a member shuts down; the frames that a busy leader delays |
 //! | `clock_faults` | stalls, pauses, downtimes, and slewed or stepped clocks, which must shorten no lease |
+//! | `timers` | a state with timers, in storms and deployments; one that stays due, or panics |
 //! | `oracle`, `lockstep`, `segments`, `true_time` | what must hold |
 //! | `digest` | one number for the behaviour of a run, which a refactoring must keep |
 //! | [`testing`] | the same world for a user's state |
@@ -80,6 +81,8 @@ pub mod testing;
 mod tests;
 #[cfg(test)]
 mod thrift;
+#[cfg(test)]
+mod timers;
 mod true_time;
 mod upgrade;
 mod volume;

@@ -6,6 +6,7 @@ pub(crate) mod digest;
 pub(crate) mod disk_state;
 pub(crate) mod fault;
 pub(crate) mod group;
+pub(crate) mod receipt;
 pub(crate) mod stamp;
 
 use crate::encoding::Layout;
@@ -50,14 +51,38 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
         0
     }
 
+    /// Refuses a command that is wrong in any state, before it reaches the log. The caller gets the
+    /// reason in an [`Error::Refused`](crate::Error::Refused).
+    ///
+    /// # Errors
+    /// The reason; by default there is none.
+    fn check(_command: &Self::Command) -> Result<(), String> {
+        Ok(())
+    }
+
     /// Executes a command.
     fn apply(&mut self, command: Self::Command, entry: &Entry) -> Self::Answer;
+
+    /// When the state next wants [`on_timer`](State::on_timer), by the [clock](Entry::time) of the
+    /// log. It must depend only on the state, and be quick: the replica asks after each slot.
+    fn due(&self) -> Option<Duration> {
+        None
+    }
+
+    /// A step without a client, under the rules of `apply`. The log takes it once for the cluster,
+    /// when its time has reached [`due`](State::due), and never before. Commands with a later time
+    /// may precede it. It should handle all that is due at `entry.time`: while the state stays
+    /// due, the steps slow down to one per second.
+    fn on_timer(&mut self, _entry: &Entry) {}
 }
 
 /// The metadata of a command in the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Entry {
+    /// Its position in the log, the same on all replicas. Indices increase, with gaps. An
+    /// [imported](crate::Builder::import) command has the index 0.
+    pub index: u64,
     /// The log's clock when the leader proposed the command, since 1970. It never decreases, and is
     /// the same on all replicas. It never runs faster than real time by more than 0.2%. So it follows
     /// no wall clock that is set, and falls behind the date while all machines are down.
@@ -78,9 +103,9 @@ pub(crate) struct Stamping {
 }
 
 impl Entry {
-    /// For a test that calls `apply` without a log.
+    /// For a test that calls `apply` without a log. Its index is 0.
     pub const fn new(time: Duration, version: u16) -> Entry {
-        Entry { time, version, stamping: None }
+        Entry { index: 0, time, version, stamping: None }
     }
 
     /// This entry as the log passes it to a state with [stamps](crate::DiskState::stamp). SQLite

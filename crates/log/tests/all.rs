@@ -34,6 +34,7 @@ mod service;
 mod sharing;
 mod space;
 mod subscriptions;
+mod timers;
 mod transfer;
 mod versions;
 mod volatile;

@@ -28,15 +28,9 @@ pub(crate) fn first_index(slot: u64) -> u64 {
     slot.saturating_mul(1 << POSITION_BITS)
 }
 
-#[derive(Clone, Copy)]
-pub(crate) struct Label {
-    pub(crate) index: u64,
-    pub(crate) execution: Execution,
-}
-
 /// What a subscriber finds after its position.
 pub(crate) enum Next {
-    Entry(Label, Vec<u8>),
+    Entry(Execution, Vec<u8>),
     /// Completes when there may be one.
     Later(Pending<()>),
 }
@@ -51,7 +45,7 @@ pub(crate) struct Entries {
 
 #[derive(Default)]
 struct Buffer {
-    entries: Strings<Label>,
+    entries: Strings<Execution>,
     /// It has all entries after this index.
     floor: u64,
     /// Later entries wait for the verdict on a command that has panicked.
@@ -99,7 +93,7 @@ impl Entries {
     }
 
     /// Appends an entry. The newest one is kept even if it exceeds the capacity.
-    pub(crate) fn push(&self, label: Label, command: &[u8]) {
+    pub(crate) fn push(&self, execution: Execution, command: &[u8]) {
         let mut buffer = lock(&self.buffer);
         while buffer.entries.total_length()
             + command.len()
@@ -109,7 +103,7 @@ impl Entries {
         {
             buffer.floor = oldest.index;
         }
-        buffer.entries.push(label, |out| out.extend_from_slice(command));
+        buffer.entries.push(execution, |out| out.extend_from_slice(command));
     }
 
     /// Lets subscribers take the entries up to this index.
@@ -143,9 +137,9 @@ impl Entries {
     pub(crate) fn return_to(&self, index: u64) {
         let mut buffer = lock(&self.buffer);
         let mut kept = Strings::default();
-        buffer.entries.drain(|command, label| {
-            if label.index <= index {
-                kept.push(label, |out| out.extend_from_slice(command));
+        buffer.entries.drain(|command, execution| {
+            if execution.index <= index {
+                kept.push(execution, |out| out.extend_from_slice(command));
             }
         });
         buffer.entries = kept;
@@ -173,11 +167,13 @@ impl Entries {
         if index < buffer.floor || is_far_ahead || is_foreign.load(Ordering::Relaxed) {
             return Err(SubscriptionError::Lagged { missed_until: buffer.floor });
         }
-        let next = buffer.entries.get(buffer.entries.partition_point(|label| label.index <= index));
-        if let Some((command, &label)) =
-            next.filter(|(_, label)| buffer.is_current && label.index <= buffer.released)
+        let next = buffer
+            .entries
+            .get(buffer.entries.partition_point(|execution| execution.index <= index));
+        if let Some((command, &execution)) =
+            next.filter(|(_, execution)| buffer.is_current && execution.index <= buffer.released)
         {
-            return Ok(Next::Entry(label, command.to_vec()));
+            return Ok(Next::Entry(execution, command.to_vec()));
         }
         if let Some(why) = &buffer.ended {
             return Err(SubscriptionError::Ended(why.clone()));

@@ -8,6 +8,7 @@ use crate::machine::digests::{Digest, DigestJob, StorageDigests};
 use crate::machine::founding::InitialDigest;
 use crate::machine::{Committed, FaultCell};
 use crate::platform::environment::Environment;
+use crate::request::timer::Step;
 use crate::state::command::CommandId;
 use crate::state::fault::StateFault;
 use crate::state::{Answers, Entry};
@@ -46,14 +47,16 @@ pub(crate) enum Failure {
 #[derive(Clone, Copy)]
 pub(crate) struct Execution {
     pub(crate) id: CommandId,
-    pub(crate) time: Duration,
+    pub(crate) index: u64,
+    /// In milliseconds.
+    pub(crate) time: u64,
     pub(crate) version: u16,
 }
 
 impl Execution {
     #[inline]
     pub(crate) fn entry(&self) -> Entry {
-        Entry::new(self.time, self.version)
+        Entry { index: self.index, ..Entry::new(Duration::from_millis(self.time), self.version) }
     }
 }
 
@@ -84,6 +87,11 @@ pub(crate) trait Executor: Sized + Send + 'static {
     }
 
     fn required_version(command: &<Self::State as Replicated>::Command) -> u16;
+    /// As [`State::check`](crate::State::check).
+    #[inline]
+    fn check(_command: &<Self::State as Replicated>::Command) -> Result<(), String> {
+        Ok(())
+    }
     /// The newest version of the commands in the state; 0 before the first. What is stored is
     /// marked with it, so an earlier program can read it until there is a later command.
     fn used_version(&self) -> u16;
@@ -107,6 +115,15 @@ pub(crate) trait Executor: Sized + Send + 'static {
         execution: Execution,
         dropped: &mut dyn FnMut(&str),
     ) -> Result<Answer<Self>, Failure>;
+    /// When the state is due, in milliseconds of the log. Only one in memory has timers.
+    #[inline]
+    fn due(&self) -> Option<u64> {
+        None
+    }
+    /// Takes a timer step, if the state is due.
+    fn step(&mut self, _execution: Execution) -> Result<Step, Failure> {
+        Err(Failure::Fault(StateFault::UnknownRecord))
+    }
     fn digest(&mut self) -> Option<DigestJob>;
     /// The digest of a state in memory, without the fields that were added since these were noted.
     fn digest_within(&self, _fields: &Layout) -> Option<Digest> {

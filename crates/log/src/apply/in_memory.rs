@@ -11,6 +11,8 @@ use crate::machine::FaultCell;
 use crate::machine::digests::{Digest, DigestJob};
 use crate::machine::founding::InitialDigest;
 use crate::platform::environment::Environment;
+use crate::request::timer::Step;
+use crate::state::command::TIMER_STEP;
 use crate::state::digest::{digest_within, ordered_digest, state_digest};
 use crate::state::fault::{StateFault, message};
 use crate::state::{Answers, Entry, State};
@@ -83,6 +85,11 @@ impl<S: State> Executor for Undo<S> {
         S::required_version(command)
     }
 
+    #[inline]
+    fn check(command: &S::Command) -> Result<(), String> {
+        S::check(command)
+    }
+
     fn used_version(&self) -> u16 {
         self.version
     }
@@ -106,17 +113,25 @@ impl<S: State> Executor for Undo<S> {
         self.version = self.version.max(execution.version);
         match execute(&mut self.state, command, &execution.entry(), dropped) {
             Ok(answer) => {
-                self.since.push(execution, |out| out.extend_from_slice(command));
-                if self.since.len().is_multiple_of(COMMANDS) || self.since.size() >= BYTES {
-                    self.copy_if_due();
-                }
+                self.remember(execution, command);
                 Ok(answer)
             }
-            Err(Failure::Panicked(message)) => {
-                Err(self.rebuild().map_or_else(Failure::Fault, |()| Failure::Panicked(message)))
-            }
+            Err(Failure::Panicked(message)) => Err(self.undo(message)),
             Err(fault) => Err(fault),
         }
+    }
+
+    #[inline]
+    fn due(&self) -> Option<u64> {
+        // The next step repeats a panic, and reports it like that of a command.
+        catch_unwind(AssertUnwindSafe(|| due_millis(&self.state))).unwrap_or(Some(0))
+    }
+
+    fn step(&mut self, execution: Execution) -> Result<Step, Failure> {
+        self.version = self.version.max(execution.version);
+        let step = take_step(&mut self.state, execution).map_err(|message| self.undo(message))?;
+        self.remember(execution, TIMER_STEP);
+        Ok(step)
     }
 
     fn digest(&mut self) -> Option<DigestJob> {
@@ -207,19 +222,34 @@ impl<S: State> Undo<S> {
         Ok(head)
     }
 
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn remember(&mut self, execution: Execution, command: &[u8]) {
+        self.since.push(execution, |out| out.extend_from_slice(command));
+        if self.since.len().is_multiple_of(COMMANDS) || self.since.size() >= BYTES {
+            self.copy_if_due();
+        }
+    }
+
+    /// Returns to the state before the command that has panicked with this message.
     #[cold]
-    fn rebuild(&mut self) -> Result<(), StateFault> {
+    fn undo(&mut self, message: String) -> Failure {
         let outer = self.activity.suspend();
         let repeated = self.repeat();
         self.activity.resume(outer);
-        repeated
+        repeated.map_or_else(Failure::Fault, |()| Failure::Panicked(message))
     }
 
     fn repeat(&mut self) -> Result<(), StateFault> {
         self.state = self.copy.clone();
         for (command, execution) in (0..).map_while(|k| self.since.get(k)) {
-            execute(&mut self.state, command, &execution.entry(), &mut |_| ())
-                .map_err(|_| StateFault::PanicsHere(execution.id))?;
+            let has_returned = if command == TIMER_STEP {
+                take_step(&mut self.state, *execution).is_ok()
+            } else {
+                execute(&mut self.state, command, &execution.entry(), &mut |_| ()).is_ok()
+            };
+            if !has_returned {
+                return Err(StateFault::PanicsHere(execution.id));
+            }
         }
         Ok(())
     }
@@ -266,6 +296,24 @@ fn execute<S: State>(
             Err(Failure::Fault(StateFault::Command { version: entry.version, error: *error }))
         }
     }
+}
+
+/// It is rounded up, so that no step is early.
+#[inline]
+fn due_millis<S: State>(state: &S) -> Option<u64> {
+    state.due().map(|due| due.as_nanos().div_ceil(1_000_000).try_into().unwrap_or(u64::MAX))
+}
+
+/// The error is the message of a panic.
+fn take_step<S: State>(state: &mut S, execution: Execution) -> Result<Step, String> {
+    let step = || match due_millis(state) {
+        Some(before) if before <= execution.time => {
+            state.on_timer(&execution.entry());
+            Step::Ran { before, after: due_millis(state) }
+        }
+        _ => Step::Needless,
+    };
+    catch_unwind(AssertUnwindSafe(step)).map_err(|panic| message(&*panic))
 }
 
 #[cfg(test)]

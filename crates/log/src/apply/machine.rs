@@ -7,12 +7,13 @@ mod guests;
 mod inner;
 mod lender;
 mod restart;
+mod timers;
 mod verdicts;
 
 pub(crate) use lender::Lender;
 
 use super::completed::Horizon;
-use super::entries::{Entries, Label, first_index};
+use super::entries::{Entries, first_index};
 use super::executor::{Execution, Executor, Failure, Replicated, check_version};
 use super::founding::Founding;
 use super::head::{DROPPED_PARTS, Head};
@@ -47,7 +48,6 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
 
 type Outcome<S> = Result<<S as Replicated>::Answer, RequestError>;
 
@@ -187,8 +187,7 @@ impl<S: Replicated> Machine<S> {
         encode_command(command, &mut bytes).map_err(|error| error.to_string())?;
 
         let id = CommandId { incarnation: 0, number };
-        let time = Duration::from_millis(time);
-        let execution = Execution { id, time, version: S::Executor::VERSION };
+        let execution = Execution { id, index: 0, time, version: S::Executor::VERSION };
         match self.executor.apply(&bytes, execution, &mut |_| ()) {
             Ok(_) => Ok(()),
             Err(Failure::Panicked(message)) => Err(format!("it has panicked: {message}")),
@@ -242,6 +241,7 @@ impl<S: Replicated> Machine<S> {
         head.completed.hand_over(&mut self.requests.borrow_mut().retained, head.time);
         self.head = head;
         self.publish_ids();
+        self.publish_due();
         self.follow_lineage();
         self.release_entries();
     }
@@ -297,6 +297,7 @@ impl<S: Replicated> Machine<S> {
             (Some(takeover), RecordKind::Takeover) => {
                 self.take_over(record, &takeover).map(|()| None)?
             }
+            (Some(_), RecordKind::Timer) => self.run_timer(record).map(|()| None)?,
             (Some(tagged), RecordKind::Tagged) => Some(self.run_once(record, &tagged)?),
             (Some(command), _) => Some(self.run(record, &command)?),
             (None, _) => None,
@@ -400,11 +401,9 @@ impl<S: Replicated> Machine<S> {
         command: &[u8],
         then: impl FnOnce(&Self, Outcome<S>) -> T,
     ) -> Result<T, StateFault> {
-        let id = CommandId { incarnation: record.incarnation, number: record.number };
         let encoded = S::Executor::without_stamp(command);
         self.requests.borrow_mut().counters.commands += 1;
-        let time = Duration::from_millis(self.head.time);
-        let execution = Execution { id, time, version: record.version };
+        let execution = self.execution(record);
         if self.has_exceptions
             && let Some(error) = self.begin_exception(execution, encoded)?
         {
@@ -418,10 +417,11 @@ impl<S: Replicated> Machine<S> {
                 self.note_finished()?;
                 self.last_command = self.index;
                 if self.has_exceptions {
-                    self.end_exception(id, &answer);
+                    let hash = || S::Executor::CODEC.1.map_or(0, |hash| hash(&answer, None));
+                    self.end_exception(execution.id, hash);
                 }
                 if self.entries.are_kept() {
-                    self.publish(Label { index: self.index, execution }, encoded);
+                    self.publish(execution, encoded);
                 }
                 Ok(then(self, Ok(answer)))
             }
@@ -430,6 +430,12 @@ impl<S: Replicated> Machine<S> {
                 Ok(then(self, Err(error.into())))
             }
         }
+    }
+
+    #[inline]
+    fn execution(&self, record: &Record<'_>) -> Execution {
+        let id = CommandId { incarnation: record.incarnation, number: record.number };
+        Execution { id, index: self.index, time: self.head.time, version: record.version }
     }
 
     /// It precedes everything that shows the command to a client, so that no recovery skips a
@@ -453,8 +459,8 @@ impl<S: Replicated> Machine<S> {
     /// Gives an executed command to subscribers. Like an answer, it waits for the verdicts on
     /// earlier commands.
     #[inline(never)]
-    fn publish(&mut self, label: Label, command: &[u8]) {
-        self.entries.push(label, command);
+    fn publish(&mut self, execution: Execution, command: &[u8]) {
+        self.entries.push(execution, command);
         self.release_entries();
     }
 
@@ -479,6 +485,7 @@ impl<S: Replicated> Machine<S> {
         let view = View {
             state: self.executor.state(),
             last_index: self.last_command,
+            time: self.head.time,
             has_open_batch: self.executor.committed().is_some_and(|it| it.open_bytes > 0),
             activity: &self.activity,
         };

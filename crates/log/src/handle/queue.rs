@@ -497,6 +497,19 @@ fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
     };
 }
 
+/// Returns when to look again. Whatever else holds a step back ends in a turn of the replica.
+fn review_timer<A: Send + 'static>(
+    requests: &mut Requests<A>,
+    replica: &dyn ReplicaHandle,
+) -> Option<Duration> {
+    requests.timer.take_urgency();
+
+    // Release 0.1.7 would stop at the record.
+    replica.health().filter(|health| health.is_serving && !health.may_have_earlier_release)?;
+    let log_time = replica.log_time()?.as_millis() as u64;
+    requests.review_timer(log_time, replica.leads()).map(Duration::from_millis)
+}
+
 impl<S: Replicated> Embedded for Embedding<S> {
     fn begin(&mut self, waker: Waker) {
         self.is_forgotten = true;
@@ -518,6 +531,12 @@ impl<S: Replicated> Embedded for Embedding<S> {
                     && let Some(health) = health.filter(|_| is_serving)
                 {
                     requests.review_doubts(health);
+                }
+
+                if requests.timer.is_set()
+                    && let Some(wait) = review_timer(&mut requests, replica)
+                {
+                    replica.wake_after(wait);
                 }
 
                 requests.release(is_serving && replica.room() > 0);
@@ -563,6 +582,10 @@ impl<S: Replicated> Embedded for Embedding<S> {
         let mut requests = self.requests.borrow_mut();
         if !requests.are_lent {
             self.latencies.note_answers(requests.open_records(), requests.questions.take_ended());
+            // The slots of this turn may have been applied after its review of the timer.
+            if requests.timer.is_set() && requests.timer.take_urgency() {
+                self.queue.wake_again();
+            }
         }
     }
 

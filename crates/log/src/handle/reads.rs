@@ -4,6 +4,7 @@
 //! | kind | waits for | runs on |
 //! |---|---|---|
 //! | `read` | a majority | the replica's thread |
+//! | `read_timed` | the same; in an idle log also a slot | the replica's thread |
 //! | `read_snapshot` | a majority; on disk also the end of the open batch | the caller's thread |
 //! | `read_stale` | nothing | the replica's thread |
 //!
@@ -12,11 +13,12 @@
 
 use super::{Error, Log, Pending, Replicated, Subscription, running_read};
 use crate::request::Reply;
-use crate::request::questions::{Admits, Freshness, Question};
+use crate::request::questions::{Admits, Freshness, Question, View};
 use crate::state::State;
 use crate::state::disk_state::{OnDisk, ViewOnDisk};
 use crate::state::fault::message;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::Duration;
 
 /// The result of [`Log::read_stale`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -44,6 +46,21 @@ impl<S: Replicated> Log<S> {
         self.ask(Freshness::Current, None, |state, _| Ok(read(state)))
     }
 
+    /// Like [`read`](Log::read), with the [time](crate::Entry::time) of the log. No command that
+    /// the state lacks has an earlier time. If the log has been idle for 10 ms, this read costs as
+    /// much as a write, because only a slot moves that clock.
+    ///
+    /// # Errors
+    /// Those of a read.
+    pub fn read_timed<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&S, Duration) -> T + Send + 'static,
+    ) -> Pending<T> {
+        self.ask(Freshness::Timed, None, |state, view| {
+            Ok(read(state, Duration::from_millis(view.time)))
+        })
+    }
+
     /// Like [`read`](Log::read), but it asks no other replica, and so works without a majority.
     ///
     /// **The state may lack any number of answered commands.** It has only committed ones, and all
@@ -56,7 +73,9 @@ impl<S: Replicated> Log<S> {
         &self,
         read: impl FnOnce(&S) -> T + Send + 'static,
     ) -> Pending<Stale<T>> {
-        self.ask(Freshness::Applied, None, |state, index| Ok(Stale { value: read(state), index }))
+        self.ask(Freshness::Applied, None, |state, view| {
+            Ok(Stale { value: read(state), index: view.last_index })
+        })
     }
 
     /// [Reads](Log::read) the state, and subscribes to exactly the commands that follow it.
@@ -68,17 +87,16 @@ impl<S: Replicated> Log<S> {
         read: impl FnOnce(&S) -> T + Send + 'static,
     ) -> Pending<(T, Subscription<S>)> {
         let entries = self.0.0.entries.clone();
-        self.ask(Freshness::Current, None, |state, index| {
-            Ok((read(state), Subscription::new(entries, index)))
+        self.ask(Freshness::Current, None, |state, view| {
+            Ok((read(state), Subscription::new(entries, view.last_index)))
         })
     }
 
-    /// `read` also gets the index after which a subscription to the following commands begins.
     fn ask<T: Send + 'static>(
         &self,
         freshness: Freshness,
         admits: Option<Admits>,
-        read: impl FnOnce(&S, u64) -> Result<T, Error> + Send + 'static,
+        read: impl FnOnce(&S, View<'_>) -> Result<T, Error> + Send + 'static,
     ) -> Pending<T> {
         let (sender, claim, pending) = Pending::claimed();
         let meters = self.0.0.settings.meters.clone();
@@ -91,7 +109,7 @@ impl<S: Replicated> Log<S> {
                     let state =
                         view.state.downcast_ref().expect("a queue serves one type of state");
                     running_read::run(claim, view.activity, || {
-                        catch_unwind(AssertUnwindSafe(|| read(state, view.last_index)))
+                        catch_unwind(AssertUnwindSafe(|| read(state, view)))
                             .map_err(|panic| Error::Panicked(message(&*panic)))?
                     })
                 });

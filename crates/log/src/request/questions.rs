@@ -21,6 +21,8 @@ pub(crate) enum Freshness {
     Applied,
     /// It has all commands that were answered anywhere before.
     Current,
+    /// A current one, in a log whose clock is current, too.
+    Timed,
     /// A current one that its own storage has committed.
     Committed,
 }
@@ -36,6 +38,8 @@ pub(crate) struct View<'a> {
     pub(crate) state: &'a dyn Any,
     /// Where a subscription to the following commands begins.
     pub(crate) last_index: u64,
+    /// That of the last slot, in milliseconds.
+    pub(crate) time: u64,
     /// Its own storage has executed commands since its last commit.
     pub(crate) has_open_batch: bool,
     pub(crate) activity: &'a Arc<Activity>,
@@ -126,6 +130,8 @@ pub(crate) struct Questions {
     /// These wait for a state with this index in place of a cache.
     parked: BTreeMap<u64, u64>,
     next_number: u64,
+    /// No later question is [timed](Freshness::Timed).
+    last_timed: u64,
     ended: Option<Ended>,
 }
 
@@ -140,6 +146,7 @@ impl Questions {
             postponed: vec![],
             parked: BTreeMap::new(),
             next_number: 1,
+            last_timed: 0,
             ended: None,
         }
     }
@@ -152,10 +159,20 @@ impl Questions {
         !self.unasked.is_empty()
     }
 
+    /// Whether an open question may be a timed one.
+    #[inline]
+    pub(crate) fn need_time(&self) -> bool {
+        self.last_timed > 0 && self.open.keys().next().is_some_and(|it| *it <= self.last_timed)
+    }
+
     pub(crate) fn put(&mut self, question: Question) {
         match question.freshness {
             Freshness::Applied => self.stale.push_back(self.next_number),
             Freshness::Current | Freshness::Committed => self.unasked.push_back(self.next_number),
+            Freshness::Timed => {
+                self.last_timed = self.next_number;
+                self.unasked.push_back(self.next_number);
+            }
         }
         self.open.insert(self.next_number, question);
         self.next_number += 1;

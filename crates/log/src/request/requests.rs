@@ -15,6 +15,7 @@ use super::clock::{AttemptClock, Moment};
 use super::questions::{Freshness, Question, Questions, View};
 use super::request_id::{Attempt, Tag};
 use super::retained::Retained;
+use super::timer::{self, Timer};
 use super::version::ProposedVersion;
 use crate::deployment::gate::Gate;
 use crate::deployment::panics::{Delivery, Doubts, Facts, Undecidable, Verdict};
@@ -119,6 +120,9 @@ pub(crate) struct Requests<A> {
     pub(crate) clock: AttemptClock,
     pub(crate) catch_up: CatchUp,
     pub(crate) retained: Retained,
+    pub(crate) timer: Timer,
+    /// The number of the last timer step that this run has proposed.
+    last_step: u64,
     /// Why no caller gets anything from the state.
     refusal: Option<Error>,
     /// Memory for the record that is submitted.
@@ -167,6 +171,8 @@ impl<A: Send + 'static> Requests<A> {
             clock: AttemptClock::new(system),
             catch_up: CatchUp::Unknown,
             retained: Retained::default(),
+            timer: Timer::default(),
+            last_step: 0,
             refusal: None,
             record: vec![],
             sweep_at: 0,
@@ -241,6 +247,27 @@ impl<A: Send + 'static> Requests<A> {
                 self.fault.set(StateFault::MayBeAnswered { index: self.doubts.index_of(id) })
             }
         }
+    }
+
+    /// Proposes a timer step if it is time for one. Otherwise returns in how many milliseconds it
+    /// will be, unless that depends on more than the time.
+    pub(crate) fn review_timer(&mut self, log_time: u64, leads: bool) -> Option<u64> {
+        let is_open = self.parts.get(0).is_some_and(|(_, first)| first.number <= self.last_step);
+        // Like a command, a step comes only from the reference program, and not during an inquiry.
+        if is_open || self.is_diverted || self.refusal.is_some() || !self.doubts.is_empty() {
+            return None;
+        }
+
+        let facts = timer::Facts { log_time, monotonic_time: self.clock.monotonic_time(), leads };
+        let wait = self.timer.wait(facts)?;
+        if wait > 0 {
+            return Some(wait);
+        }
+
+        let version = self.version.current()?;
+        self.last_step = self.next_part;
+        self.put_record(RecordKind::Timer, version, &[], None, true);
+        None
     }
 
     /// An answer depends on the outcome of all commands before it.
@@ -488,7 +515,8 @@ impl<A: Send + 'static> Requests<A> {
             |part: &Part<A>| part.is_whole && part.answer.as_ref().is_some_and(Reply::is_given_up);
         let may_repeat = |(bytes, part): (&[u8], &Part<A>)| {
             let is_emptied = part.kind == RecordKind::Part && bytes.is_empty();
-            part.number <= self.last_submitted && !is_emptied && !is_given_up(part)
+            let is_harmless = is_emptied || part.kind == RecordKind::Timer;
+            part.number <= self.last_submitted && !is_harmless && !is_given_up(part)
         };
         if !self.parts.skip(0).any(|(_, part)| is_given_up(part))
             || self.parts.skip(0).any(may_repeat)

@@ -17,6 +17,8 @@ pub(super) struct CommandVersions {
     learners: BTreeMap<u16, u64>,
     /// The newest version that a member has found in the log.
     used: u16,
+    /// Until this time, a replica of release 0.1.7 counts as present.
+    earlier_release_until: u64,
 }
 
 #[derive(Clone, Copy)]
@@ -34,12 +36,22 @@ fn narrow(version: u32) -> u16 {
 impl CommandVersions {
     pub(super) fn new(epoch: u64, me: Pid, n: usize) -> CommandVersions {
         let members = (0..n).filter(|who| *who != me.index()).map(|who| (who, None)).collect();
-        CommandVersions { epoch, members, learners: BTreeMap::new(), used: 0 }
+        CommandVersions {
+            epoch,
+            members,
+            learners: BTreeMap::new(),
+            used: 0,
+            earlier_release_until: 0,
+        }
     }
 
     /// `member` is the process id of the sender, if it has one.
     pub(super) fn hear(&mut self, member: Option<usize>, beat: &Heartbeat, now: u64) {
         let Some((sender, progress)) = beat.sender() else { return };
+        if beat.program.is_some_and(|report| report.details.is_none()) {
+            self.earlier_release_until = now + SILENT;
+        }
+
         let version = narrow(sender.version);
         if progress.role == Role::Learner {
             self.learners.insert(version, now);
@@ -55,6 +67,13 @@ impl CommandVersions {
         if let Some(report) = beat.versions.filter(|_| beat.credentials.charter().is_some()) {
             self.used = self.used.max(report.used);
         }
+    }
+
+    /// Whether a replica may be running that cannot read a timer step. A member that stays silent
+    /// must not stop the timers of the others.
+    pub(super) fn may_have_earlier_release(&self, now: u64) -> bool {
+        let is_unheard = now < SILENT && self.members.values().any(Option::is_none);
+        is_unheard || now < self.earlier_release_until
     }
 
     pub(super) fn note_disconnect(&mut self, who: usize) {
@@ -89,6 +108,21 @@ mod tests {
              protocol 8 5 2\n{more}\n"
         );
         Heartbeat::parse(&text).expect("a heartbeat")
+    }
+
+    #[test]
+    fn an_earlier_release_counts_until_it_is_silent() {
+        let earlier = "program 00000000000000a1 5 cache -";
+        let current = format!("{earlier} 00000000000000a1 0 0 js-");
+        let mut versions = CommandVersions::new(5, Pid::new(0), 2);
+        assert!(versions.may_have_earlier_release(0) && !versions.may_have_earlier_release(SILENT));
+
+        versions.hear(Some(1), &beat("leader", 1, &current), 0);
+        assert!(!versions.may_have_earlier_release(0));
+
+        versions.hear(None, &beat("learner", 1, earlier), SILENT);
+        assert!(versions.may_have_earlier_release(2 * SILENT - 1));
+        assert!(!versions.may_have_earlier_release(2 * SILENT));
     }
 
     #[test]

@@ -104,6 +104,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             cluster,
             formats,
             versions: self.survey_versions(),
+            may_have_earlier_release: self.command_versions.may_have_earlier_release(self.now),
             is_caught_up,
             stateless: self.table.count_stateless(self.now),
             segment: self.replica.segment().clone(),

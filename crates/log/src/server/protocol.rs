@@ -93,6 +93,13 @@ pub trait ReplicaHandle {
     fn leader(&self) -> Option<SocketAddr> {
         None
     }
+    /// What the clock of the log shows at this replica, since 1970; `None` while it is starting.
+    fn log_time(&self) -> Option<Duration> {
+        None
+    }
+    /// While an [embedded](Embedded::submit) program submits commands: makes the replica ask for
+    /// them again within this time.
+    fn wake_after(&mut self, _wait: Duration) {}
     /// The state of the replica.
     fn figures(&self) -> Figures;
     /// What it knows of all replicas.

@@ -268,6 +268,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         } else {
             Duration::MAX
         };
-        patience.min(self.waiting.patience(self.now))
+        let patience = patience.min(self.waiting.patience(self.now));
+        self.embedded.as_ref().and_then(Sessions::patience).map_or(patience, |it| it.min(patience))
     }
 }

@@ -331,7 +331,7 @@ impl World {
         self.check();
     }
 
-    fn storm(&mut self) {
+    pub(super) fn storm(&mut self) {
         // The replicas start in any order, and some crash before all are up.
         let mut order = self.members();
         order.sort_by_cached_key(|_| self.random.number());

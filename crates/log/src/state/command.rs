@@ -17,6 +17,8 @@ pub const MAX_PROPOSAL: usize = 64 << 20;
 pub(crate) const HEAD: usize = 19;
 /// How many bytes of a command one part has at most.
 pub(crate) const PART: usize = crate::MAX_COMMAND - HEAD;
+/// Stands for a timer step in a list of encoded commands. It is format 2 without a value.
+pub(crate) const TIMER_STEP: &[u8] = &[0xC1, 2];
 /// After so long a run of a program without commands is forgotten, and so is a verdict; in
 /// milliseconds.
 pub(crate) const FORGOTTEN: u64 = 24 * 60 * 60 * 1000;
@@ -51,6 +53,8 @@ pub(crate) enum RecordKind {
     Group,
     /// A [takeover](crate::deployment::lineage).
     Takeover,
+    /// A [timer step](crate::request::timer).
+    Timer,
 }
 
 /// A record of the log.
@@ -82,6 +86,7 @@ impl<'a> Record<'a> {
             4 => RecordKind::Tagged,
             5 => RecordKind::Group,
             6 => RecordKind::Takeover,
+            7 => RecordKind::Timer,
             _ => return None,
         };
         let (incarnation, number) = (u64::from_le_bytes(*incarnation), u64::from_le_bytes(*number));

@@ -5,7 +5,6 @@ use super::Machine;
 use super::restart::Records;
 use super::verdicts::Cause;
 use crate::Error;
-use crate::apply::entries::Label;
 use crate::apply::executor::{Execution, Executor, Failure, Replicated};
 use crate::deployment::lineage::{Fidelity, Occasion};
 use crate::injected_bug::{Bug, injected};
@@ -65,7 +64,7 @@ impl<S: Replicated> Machine<S> {
         self.lineage.add_answer(self.index, execution.id, 0);
         self.discard(why);
         if self.entries.are_kept() {
-            self.entries.push(Label { index: self.index, execution }, command);
+            self.entries.push(execution, command);
         }
         Error::Unknown
     }
@@ -121,11 +120,11 @@ impl<S: Replicated> Machine<S> {
 
     /// The current command has returned.
     #[cold]
-    pub(super) fn end_exception(&mut self, id: CommandId, answer: &S::Answer) {
+    pub(super) fn end_exception(&mut self, id: CommandId, hash: impl FnOnce() -> u64) {
         self.end_carefully();
         self.end_retry();
-        if let Some(hash) = S::Executor::CODEC.1.filter(|_| self.lineage.is_watchful()) {
-            self.lineage.add_answer(self.index, id, answer_digest(id, || hash(answer, None)));
+        if S::Executor::CODEC.1.is_some() && self.lineage.is_watchful() {
+            self.lineage.add_answer(self.index, id, answer_digest(id, hash));
         }
         if self.lineage.is_dependent() {
             self.follow_lineage();

@@ -90,10 +90,12 @@ impl<S: Replicated> InnerMachine for Machine<S> {
         self.executor.set_clock_offset(offset);
     }
 
-    /// A state sees the time only in its commands. But a replica that has been away needs it to
-    /// date its attempts, and takes any read as the sign that it has it.
+    /// A plain read does not see the time. But a replica that has been away needs it to date its
+    /// attempts, and takes any read as the sign that it has it.
     fn reads_need_time(&self) -> bool {
-        !matches!(self.requests.borrow().catch_up, CatchUp::Level | CatchUp::Passed | CatchUp::Done)
+        let requests = self.requests.borrow();
+        requests.questions.need_time()
+            || !matches!(requests.catch_up, CatchUp::Level | CatchUp::Passed | CatchUp::Done)
     }
 
     fn used_version(&self) -> u16 {
@@ -148,11 +150,13 @@ impl<S: Replicated> InnerMachine for Machine<S> {
             Milestone::Opened => {
                 self.founding.end_replay();
                 self.end_replay();
+                self.publish_due();
             }
             Milestone::Founded => {
                 let confirmed = self.founding.confirm(&mut self.executor);
                 let checked = confirmed.and_then(|()| self.founding.check());
                 checked.unwrap_or_else(|fault| self.fault.set(fault));
+                self.publish_due();
             }
             Milestone::Failed => {
                 let fault = self.fault.get().and_then(|fault| fault.downcast_ref());
@@ -239,6 +243,7 @@ impl<S: Replicated> InnerMachine for Machine<S> {
 
     #[inline]
     fn leave_slot(&mut self) -> bool {
+        self.publish_due();
         self.dealings.pending.is_some()
     }
 

@@ -12,6 +12,7 @@ use crate::server::authentication::Trust;
 use crate::server::{Protocol, Server};
 use heardof_net::ClientId;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// How many bytes of answers a client may wait for at once.
 const ANSWERS: usize = 512 * 1024;
@@ -67,6 +68,8 @@ pub(crate) struct Flow {
     pub(crate) waits: bool,
     /// How many bytes it has sent that are not submitted, as of its last read.
     pub(crate) input: usize,
+    /// An embedded program wants a turn within this time.
+    pub(crate) wake_after: Option<Duration>,
 }
 
 impl Flow {
@@ -87,6 +90,7 @@ impl Flow {
             is_held: false,
             waits: false,
             input: 0,
+            wake_after: None,
         }
     }
 

@@ -16,6 +16,7 @@ use crate::platform::network::Network;
 use crate::replica::Answered;
 use crate::server::{Protocol, Requests, Server};
 use heardof_net::ClientId;
+use std::time::Duration;
 
 /// A session of the program in the log.
 struct Session {
@@ -47,6 +48,12 @@ impl Sessions {
     /// The machine has given the program something to submit.
     pub(crate) fn wake(&mut self) {
         self.0.iter_mut().for_each(|session| session.has_more = true);
+    }
+
+    /// How long the program can do without a turn.
+    #[inline]
+    pub(crate) fn patience(&self) -> Option<Duration> {
+        self.0[0].flow.wake_after
     }
 
     /// Whether a request waits that there is room for now.
@@ -117,6 +124,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let (Some(Sessions(sessions)), Some(program)) = (embedded, protocol.embedded()) else {
             return;
         };
+        sessions[0].flow.wake_after = None;
         let state = ServerState::of(disk.as_ref(), connections, health);
         for (Session { client, flow, has_more }, kind) in
             sessions.iter_mut().zip([Requests::Commands, Requests::Reads])

@@ -16,6 +16,7 @@ use heardof_core::value::digest_bytes;
 use heardof_net::ClientId;
 use std::any::Any;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 /// The replica as one client sees it, for the time of a call.
 pub(crate) struct Handle<'a, S> {
@@ -118,6 +119,12 @@ impl<S: InnerMachine> ReplicaHandle for Handle<'_, S> {
     }
     fn leader(&self) -> Option<SocketAddr> {
         self.replica.members().list.get(self.replica.leader().index()).map(|member| member.peer)
+    }
+    fn log_time(&self) -> Option<Duration> {
+        self.replica.log_time().map(Duration::from_millis)
+    }
+    fn wake_after(&mut self, wait: Duration) {
+        self.flow.wake_after = Some(wait);
     }
     fn figures(&self) -> Figures {
         let (replica, members) = (&*self.replica, self.replica.members());

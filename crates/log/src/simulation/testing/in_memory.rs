@@ -30,7 +30,13 @@ fn execute<S: State<Answer: Value>>(
     entry: &Entry,
 ) {
     recorder::execute(state, (position, origin), entry, |state, bytes| {
-        Some(state.apply(recorder::decode(bytes, position)?, entry))
+        // The kit knows a copy by its number of commands, so timer steps come only before one. The
+        // indices are spread to make room for them.
+        let [step, entry] = [0, 1].map(|k| Entry { index: 2 * entry.index + k, ..*entry });
+        if state.due().is_some_and(|due| due <= step.time) {
+            state.on_timer(&step);
+        }
+        Some(state.apply(recorder::decode(bytes, position)?, &entry))
     });
 }
 

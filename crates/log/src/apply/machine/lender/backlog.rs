@@ -110,6 +110,8 @@ impl Outcome {
             }
             Call::Record => machine.apply(record, &mut vec![]),
             Call::LeaveSlot => {
+                // The lender has told the replica of a takeover already.
+                machine.leave_slot();
                 self.executed = Some(self.slot + 1);
                 activity.leave_slot();
             }
