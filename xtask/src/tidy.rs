@@ -39,6 +39,7 @@ const AT_HOME: [(&str, &[&str], &str); 10] = [
         &[
             "crates/net/",
             "crates/cli/src/explore/server.rs",
+            "crates/service/src/http/",
             "examples/counter/",
             "examples/inventory/",
             "examples/kv/",
@@ -53,6 +54,8 @@ const AT_HOME: [(&str, &[&str], &str); 10] = [
         "TcpStream",
         &[
             "crates/net/",
+            "crates/service/src/client/",
+            "crates/service/src/http/",
             "crates/cli/template/",
             "crates/log/examples/",
             "crates/runtime/examples/",

@@ -72,8 +72,8 @@ fn argument(call: &str, code: &str) -> Option<String> {
 
 #[test]
 fn every_event_has_its_meaning_and_remedy() {
-    let code = ["crates/log/src", "crates/store/src"].map(|it| shipped_code(&in_project(it)));
-    let code = code.concat();
+    let folders = ["crates/log/src", "crates/service/src", "crates/store/src"];
+    let code = folders.map(|it| shipped_code(&in_project(it))).concat();
 
     let mut names = BTreeSet::new();
     for call in after(&code, "Event::info").chain(after(&code, "Event::warn")) {

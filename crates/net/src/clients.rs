@@ -127,13 +127,14 @@ fn most_clients() -> usize {
 
 /// The limit that `ulimit -n` sets, if there is one.
 #[cfg(unix)]
-fn max_open_files() -> Option<usize> {
+pub fn max_open_files() -> Option<usize> {
     let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile);
     usize::try_from(limit.current?).ok()
 }
 
+/// This system has no such limit.
 #[cfg(not(unix))]
-fn max_open_files() -> Option<usize> {
+pub fn max_open_files() -> Option<usize> {
     None
 }
 

@@ -73,4 +73,4 @@ pub use refused::{Refused, Why};
 pub use serve::{Extensions, SHORTEST_SLEEP, ServeOptions, Served, Service, serve, serve_on};
 pub use serve::{Serving, Setup};
 pub use thread::{PolledNode, Scheduler, SharedThread};
-pub use tls::{AUTHORITY, Certificates, Validity, certificate_name, is_dns_name};
+pub use tls::{AUTHORITY, Certificates, Validity, anonymous_client, certificate_name, is_dns_name};

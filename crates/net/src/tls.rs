@@ -132,6 +132,30 @@ struct Credentials {
 }
 
 impl Certificates {
+    /// Reads the certificate for this name, for a listener outside a node.
+    ///
+    /// # Errors
+    /// If a file is missing or unprotected, or the certificate does not fit the key or the name.
+    pub fn of(folder: &Path, name: &str, protection: Protection) -> Result<Certificates, NetError> {
+        let (certificate, key) = files_of(folder, name);
+        let name = ServerName::try_from(name.to_string()).map_err(|error| {
+            NetError::Certificate { path: certificate.clone(), why: error.to_string() }
+        })?;
+
+        let authority = folder.join(AUTHORITY);
+        let names = Names([name].into());
+        let source = Source { authority, certificate, key, me: Pid::new(0), names, protection };
+        let certificates = Certificates::default();
+        *certificates.lock() = Some(source.load()?.0);
+        Ok(certificates)
+    }
+
+    /// How to accept a client with the current files; `None` if none were read.
+    pub fn for_clients(&self) -> Option<Arc<ServerConfig>> {
+        drop(self.follow_files());
+        Some(self.lock().as_ref()?.for_clients.clone())
+    }
+
     /// Reads the files again. New connections use them, and open ones stay. Returns false if no
     /// node has used TLS with these.
     ///
@@ -309,6 +333,16 @@ impl Names {
             [p, q, ..] => Err(format!("for {p} and {q}: expected one for a single process")),
         }
     }
+}
+
+/// How a client without a certificate calls servers of the authority in this file.
+///
+/// # Errors
+/// If the file is missing, or has no certificate.
+pub fn anonymous_client(authority: &Path) -> Result<Arc<ClientConfig>, NetError> {
+    let client = ClientConfig::builder_with_provider(provider()).with_protocol_versions(VERSIONS);
+    let client = client.expect("the provider has TLS 1.3");
+    Ok(client.with_root_certificates(roots(authority)?).with_no_client_auth().into())
 }
 
 /// Whether a certificate can have this text as one of its DNS names.

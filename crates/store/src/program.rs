@@ -1,108 +1,60 @@
-//! The program `heardof-store`: it runs the task that its command line asks for.
+//! The program `heardof-store`: the store and its protocol in the shell of every service.
 
-mod backup;
-mod config;
-mod error;
-mod help;
-mod lines;
-mod options;
-mod requests;
-mod serve;
-mod settings;
-mod text_file;
-
-use crate::Store;
-use error::Error;
-use heardof_log::admin::Admin;
-use heardof_log::{Builder, Config, Copies, Location};
-use heardof_net::Issuance;
-use options::{Options, Task};
+use crate::{Resp, Store};
+use heardof_log::{Builder, Copies, Restored};
+use heardof_service::shell::{self, Description, Failure, Program, Replica};
 use std::path::Path;
 use std::process::ExitCode;
 
-/// The exit code of every failure.
-const FAILURE: u8 = 2;
+const SHORT_EXAMPLE: &str = "\
+Example: heardof-store --id 0 --peers 127.0.0.1:7100 --clients 127.0.0.1:6380 \\
+             --storage data --new-cluster";
+
+const EXAMPLE: &str = "\
+Example, each in a terminal of its own:
+  heardof-store --id 0 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 \\
+      --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382 --storage data0 \\
+      --new-cluster
+  heardof-store --id 1 ..the same addresses.. --storage data1
+  heardof-store --id 2 ..the same addresses.. --storage data2
+  redis-cli -p 6381 set greeting hello";
+
+const DETAILS: &str = "\
+The data may take 2 GB. Beyond that, writes get the error OOM and deletions work. \
+`redis-cli config set maxmemory 8gb` at any replica changes the limit for all.";
 
 /// Does what the command line asks for. `version` is the result of `heardof_bundle::version!`.
 pub fn main(version: &'static str) -> ExitCode {
-    let arguments = Vec::from_iter(std::env::args_os().skip(1));
-    let options = match Options::read(&arguments, version) {
-        Ok(options) => options,
-        Err(message) => {
-            // The reader of the help may have closed the pipe.
-            let _ = message.print();
-            return if message.use_stderr() { ExitCode::from(FAILURE) } else { ExitCode::SUCCESS };
-        }
-    };
-    if let Some(warning) = options.warning() {
-        eprintln!("warning: {warning}");
-    }
-    match options.task().and_then(run) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            let is_refused = matches!(error, Error::Replica(heardof_net::NetError::Refused { .. }));
-            let remedy =
-                if is_refused { "; see `heardof manual recovery#find-the-cause`" } else { "" };
-            eprintln!("error: {error}{remedy}");
-            ExitCode::from(FAILURE)
-        }
-    }
+    shell::main(StoreProgram { version })
 }
 
-fn run(task: Task) -> Result<(), Error> {
-    match task {
-        Task::Serve { config, start, listen, hold, transfer_share, operators, flags } => {
-            serve::serve(config, start, listen, hold, transfer_share, operators, flags)
+struct StoreProgram {
+    version: &'static str,
+}
+
+impl Program for StoreProgram {
+    fn description(&self) -> Description {
+        Description {
+            name: "heardof-store",
+            version: self.version,
+            about: "One replica of a key-value store: any Redis client can use any replica",
+            short_example: SHORT_EXAMPLE.into(),
+            example: EXAMPLE.into(),
+            details: DETAILS.into(),
+            has_http: false,
         }
-        Task::Request { address, access, request } => {
-            requests::send(&Admin::new(&access, address.clone()), &request)
-                .map_err(|source| Error::Request { address, source })
-        }
-        Task::Restore { file, config } => backup::restore(&file, config),
-        Task::VerifyBackup { file } => backup::verify(&file),
-        Task::Recover { folder, copies, skips, config } => {
-            let copies =
-                skips.skip_command.into_iter().fold(Copies::new(copies), Copies::skip_command);
-            let copies =
-                skips.assume_unfinished.into_iter().fold(copies, Copies::assume_unfinished);
-            recover(&folder, copies, config)
-        }
-        Task::Inspect { folder, replicas } => inspect(&folder, replicas),
-        Task::Certify { folder, replicas, issuance } => certify(&folder, &replicas, issuance),
     }
-}
 
-fn inspect(folder: &str, replicas: Config) -> Result<(), Error> {
-    println!("{}", Builder::new(replicas).inspect(folder)?);
-    Ok(())
-}
-
-fn recover(folder: &str, copies: Copies, config: Config) -> Result<(), Error> {
-    let slots = Builder::new(config).recover_machine(copies, Store::default())?;
-    println!(
-        "{folder}: recovered up to slot {slots}. This replica is the only member now: start it, \
-         then the others with empty folders. One that does not list this replica needs --join"
-    );
-    Ok(())
-}
-
-fn certify(folder: &str, replicas: &Config, issuance: Issuance) -> Result<(), Error> {
-    let locations = replicas.locations().map_err(Error::Replicas)?;
-    let names: Vec<_> = locations.iter().map(Location::certificate_names).collect();
-    issuance.issue(Path::new(folder), &names)?;
-
-    let stems = names.iter().flat_map(|names| names.first()?.split('.').next());
-    for (location, stem) in locations.iter().zip(stems) {
-        // Scripts read the standard output as a list of files.
-        println!("{folder}/{stem}.pem");
-        eprintln!("note: {stem}.pem and its .key are for the member {}", location.name());
+    fn serve(self, replica: Replica) -> Result<(), Failure> {
+        replica.builder.run(Store::default(), Resp::new(replica.config.secret))?;
+        Ok(())
     }
-    eprintln!("note: the certificates are {issuance} (--days)");
-    eprintln!(
-        "note: give each member its two files and ca.pem, in the folder that it gets as \
-         --certificates; clients need only ca.pem"
-    );
-    let key = heardof_net::authority_key(Path::new(folder));
-    eprintln!("note: keep {} offline: only --certify needs it", key.display());
-    Ok(())
+
+    fn restore(self, builder: Builder, backup: &Path) -> Result<Restored, Failure> {
+        Ok(builder.restore_machine(backup, Store::default())?)
+    }
+
+    fn recover(self, builder: Builder, copies: Copies) -> Result<u64, Failure> {
+        Ok(builder.recover_machine(copies, Store::default())?)
+    }
 }

@@ -14,7 +14,7 @@ const ANALYSES: &str = "heardof-certify heardof-infer heardof-ir heardof-logic h
 
 /// The crates that take no noticeable part of any command's time. They may be unoptimised.
 const COLD: &str = "annotate-snippets axum axum-core clap_builder clap_complete console deranged futures-util \
-    heardof-cli heardof-compare heardof-explorer heardof-harness heardof-mutate http hyper \
+    heardof-cli heardof-compare heardof-explorer heardof-harness heardof-mutate \
     indicatif rcgen strsim time toml toml_parser winnow yasna";
 
 /// The findings in one manifest.

@@ -1,52 +1,72 @@
 //! The configuration file: what the command line says, for all replicas in one place.
-//! `deploy/heardof-store.toml` is an example.
+//! `crates/store/deploy/heardof-store.toml` is an example.
 
 use super::error::Error;
 use super::settings::Settings;
 use super::text_file::read_text;
 use heardof_log::Address;
 use serde::Deserialize;
-use serde::de::{self, Unexpected, Visitor};
+use serde::de::{self, DeserializeOwned, Unexpected, Visitor};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
 /// Reads the file. Paths in it are relative to its folder.
-pub(crate) fn read(path: &Path) -> Result<Settings, Error> {
+pub(crate) fn read(path: &Path, has_http: bool) -> Result<Settings, Error> {
+    if !has_http {
+        return Ok(parse(path)?.settings(path, Replica::clone));
+    }
+
+    let file: File<HttpReplica> = parse(path)?;
+    let entries = file.replica.iter().map(|replica| Some(replica.http.as_ref()?.to_string()));
+    // An entry that is left out matters only to its own replica.
+    let entries = Vec::from_iter(entries.map(Option::unwrap_or_default));
+    let http = Some(entries.join(","));
+    Ok(Settings { http, ..file.settings(path, HttpReplica::without_http) })
+}
+
+fn parse<R: DeserializeOwned>(path: &Path) -> Result<File<R>, Error> {
     let text = read_text(path).map_err(|source| Error::ReadConfig { path: path.into(), source })?;
-    let file: File = toml::from_str(&text).map_err(|error| {
+    toml::from_str(&text).map_err(|error| {
         let line = error
             .span()
             .map_or(1, |span| 1 + text[..span.start.min(text.len())].matches('\n').count());
         Error::ParseConfig { path: path.into(), line, problem: error.message().replace('\n', ", ") }
-    })?;
-    let folder = path.parent().unwrap_or(Path::new(""));
-    let resolve = |relative: PathBuf| folder.join(relative).display().to_string();
-    let list = |entry: fn(&Replica) -> String| {
-        file.replica.iter().map(entry).collect::<Vec<_>>().join(",")
-    };
-    Ok(Settings {
-        id: file.id.map(|id| id.to_string()),
-        peers: Some(list(|replica| {
-            replica.name.as_ref().map_or(String::new(), |name| format!("{name}="))
-                + &replica.peers.to_string()
-        })),
-        clients: Some(list(|replica| replica.clients.to_string())),
-        listen_peers: file.listen_peers.map(|address| address.to_string()),
-        listen_clients: file.listen_clients.map(|address| address.to_string()),
-        storage: file.storage.map(resolve),
-        password: file.password.map(resolve),
-        certificates: file.certificates.map(resolve),
-        timeout: file.timeout,
-        compare: file.compare,
-        transfer_share: file.transfer_share.map(|percent| percent.to_string()),
-        operators: file.operators.map(|names| names.join(",")),
-        hold_formats: file.hold_formats,
     })
+}
+
+impl<R> File<R> {
+    fn settings(self, path: &Path, replica: fn(&R) -> Replica) -> Settings {
+        let replicas = Vec::from_iter(self.replica.iter().map(replica));
+        let folder = path.parent().unwrap_or(Path::new(""));
+        let resolve = |relative: PathBuf| folder.join(relative).display().to_string();
+        let list = |entry: fn(&Replica) -> String| {
+            replicas.iter().map(entry).collect::<Vec<_>>().join(",")
+        };
+        Settings {
+            id: self.id.map(|id| id.to_string()),
+            peers: Some(list(|replica| {
+                replica.name.as_ref().map_or(String::new(), |name| format!("{name}="))
+                    + &replica.peers.to_string()
+            })),
+            clients: Some(list(|replica| replica.clients.to_string())),
+            listen_peers: self.listen_peers.map(|address| address.to_string()),
+            listen_clients: self.listen_clients.map(|address| address.to_string()),
+            storage: self.storage.map(resolve),
+            password: self.password.map(resolve),
+            certificates: self.certificates.map(resolve),
+            timeout: self.timeout,
+            compare: self.compare,
+            transfer_share: self.transfer_share.map(|percent| percent.to_string()),
+            operators: self.operators.map(|names| names.join(",")),
+            hold_formats: self.hold_formats,
+            http: None,
+        }
+    }
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct File {
+struct File<R> {
     id: Option<usize>,
     #[serde(default, deserialize_with = "time")]
     timeout: Option<String>,
@@ -62,10 +82,10 @@ struct File {
     transfer_share: Option<u64>,
     operators: Option<Vec<String>>,
     hold_formats: Option<String>,
-    replica: Vec<Replica>,
+    replica: Vec<R>,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Replica {
     name: Option<String>,
@@ -73,6 +93,29 @@ struct Replica {
     peers: Address,
     #[serde(deserialize_with = "address")]
     clients: Address,
+}
+
+/// The entry of a program that serves HTTP. A flattened [`Replica`] would accept unknown keys.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct HttpReplica {
+    name: Option<String>,
+    #[serde(deserialize_with = "address")]
+    peers: Address,
+    #[serde(deserialize_with = "address")]
+    clients: Address,
+    #[serde(default, deserialize_with = "optional_address")]
+    http: Option<Address>,
+}
+
+impl HttpReplica {
+    fn without_http(&self) -> Replica {
+        Replica {
+            name: self.name.clone(),
+            peers: self.peers.clone(),
+            clients: self.clients.clone(),
+        }
+    }
 }
 
 fn address<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Address, D::Error> {
@@ -125,6 +168,10 @@ mod tests {
     const CLEAN: &str = "# A comment\nid = 0\npassword = \"password\"\n[[replica]]\npeers = \
                          \"127.0.0.1:1\"\nclients = \"127.0.0.1:2\"\n";
 
+    fn read(path: &Path) -> Result<Settings, Error> {
+        super::read(path, false)
+    }
+
     fn with_file<T>(name: &str, bytes: &[u8], read: fn(&Path) -> T) -> T {
         let path =
             std::env::temp_dir().join(format!("heardof-config-{name}-{}", std::process::id()));
@@ -145,6 +192,16 @@ mod tests {
                 "{text:?}"
             );
         }
+    }
+
+    #[test]
+    fn only_a_program_with_http_has_that_key() {
+        let text = format!("{CLEAN}http = \"127.0.0.1:3\"\n");
+        let settings = with_file("http", text.as_bytes(), |path| super::read(path, true));
+        assert_eq!(settings.expect("it is valid").http.as_deref(), Some("127.0.0.1:3"));
+
+        let error = with_file("http", text.as_bytes(), read).expect_err("the key is unknown");
+        assert!(error.to_string().contains(":7: unknown field `http`"), "{error}");
     }
 
     #[test]

@@ -1,12 +1,24 @@
 use super::*;
 
+fn program(has_http: bool) -> Description {
+    Description {
+        name: "demo",
+        version: "1.2.3 (a1b2c3d4)",
+        about: "A replica",
+        short_example: "the short example".into(),
+        example: "the long example".into(),
+        details: "the details".into(),
+        has_http,
+    }
+}
+
 /// The task in one line, or the message. `TWO` and `ONE` stand for the address lists of so many
 /// replicas, and `FILE` for the example of a configuration file.
 fn outcome(line: &str) -> String {
     let expand = |word| match word {
         "TWO" => vec!["--peers", "a=db1:1,db2:1", "--clients", "db1:2,db2:2"],
         "ONE" => vec!["--peers", "db3:1", "--clients", "db3:2"],
-        "FILE" => vec!["deploy/heardof-store.toml"],
+        "FILE" => vec!["../store/deploy/heardof-store.toml"],
         "''" => vec![""],
         word => vec![word],
     };
@@ -16,15 +28,16 @@ fn outcome(line: &str) -> String {
         let Config { me, peer_addresses, storage, timeout, compare_every, .. } = config;
         format!("{me} of {} in {storage:?}, {timeout:?}, {compare_every:?}", peer_addresses.len())
     };
-    match Options::read(&arguments, "1.2.3 (a1b2c3d4)").map(Options::task) {
-        Ok(Ok(Task::Serve { hold: Some(release), .. })) => format!("hold {release}"),
-        Ok(Ok(Task::Serve { config, start: Start::Member, .. })) => {
+    match Options::read(&arguments, &program(line.contains("--http"))).map(Options::task) {
+        Ok(Ok(Task::Serve(Serving { http: Some(address), .. }))) => format!("HTTP at {address}"),
+        Ok(Ok(Task::Serve(Serving { hold: Some(release), .. }))) => format!("hold {release}"),
+        Ok(Ok(Task::Serve(Serving { config, start: Start::Member, .. }))) => {
             format!("serve {}", replica(&config))
         }
-        Ok(Ok(Task::Serve { config, start: Start::Join(at), .. })) => {
+        Ok(Ok(Task::Serve(Serving { config, start: Start::Join(at), .. }))) => {
             format!("join {at} as {}", replica(&config))
         }
-        Ok(Ok(Task::Serve { config, start: Start::Learner(at), .. })) => {
+        Ok(Ok(Task::Serve(Serving { config, start: Start::Learner(at), .. }))) => {
             format!("follow {at} as {}", replica(&config))
         }
         Ok(Ok(Task::Request { address, request, .. })) => format!("{request:?} at {address}"),
@@ -66,13 +79,16 @@ fn command_lines_of_earlier_releases_keep_their_meaning() {
         ("--storage -- --id 0 TWO", "serve 0 of 2 in Some(\"--\")"),
         ("--storage '' --id 0 TWO", "serve 0 of 2 in Some(\"\")"),
         ("--id 0 TWO --remove a", "serve 0 of 2"),
-        ("--config FILE", "serve 0 of 3 in Some(\"deploy/data\"), 50ms, 300s"),
+        ("--config FILE", "serve 0 of 3 in Some(\"../store/deploy/data\"), 50ms, 300s"),
         (
             "--id 2 --storage here --config none --config FILE --compare 9",
             "serve 2 of 3 in Some(\"here\"), 50ms, 9s",
         ),
         ("--join db1:2 ONE --storage data --id 7", "join db1:2 as 0 of 1 in Some(\"data\")"),
-        ("--config FILE --join db1:2 ONE", "join db1:2 as 0 of 1 in Some(\"deploy/data\")"),
+        (
+            "--config FILE --join db1:2 ONE",
+            "join db1:2 as 0 of 1 in Some(\"../store/deploy/data\")",
+        ),
         ("--follow db1:2 ONE", "follow db1:2 as 0 of 1 in None"),
         ("--members db1:2", "Members at db1:2"),
         (
@@ -117,10 +133,20 @@ fn errors_name_the_option_and_what_was_expected() {
 }
 
 #[test]
+fn a_replica_serves_http_at_the_only_address_or_at_its_own() {
+    begin_with(&[
+        ("--id 1 TWO --http db2:3", "HTTP at db2:3"),
+        ("--id 1 TWO --http db1:3,db2:3", "HTTP at db2:3"),
+        ("--id 0 ONE --http db1:3,db2:3", "error: --http: expected the address of this replica"),
+        ("--id 0 ONE --http 8000", "error: --http 8000: expected an address"),
+    ]);
+}
+
+#[test]
 fn help_wins_at_any_position() {
     let long = outcome("--help");
     let short = outcome("-h");
-    assert!(long.contains("redis-cli -p 6381") && !short.contains("redis-cli"), "{long}{short}");
+    assert!(long.contains("the long example") && !short.contains("long example"), "{long}{short}");
 
     for line in ["--colour --help", "--id 0 TWO --help", "-h --help"] {
         assert_eq!(outcome(line), long, "{line}");
@@ -133,7 +159,7 @@ fn help_wins_at_any_position() {
 #[test]
 fn conventional_forms_are_accepted() {
     begin_with(&[
-        ("--version", "heardof-store 1.2.3 (a1b2c3d4)"),
+        ("--version", "demo 1.2.3 (a1b2c3d4)"),
         ("--id=1 --peers=a=db1:1,b=db2:1 --clients=db1:2,db2:2", "serve 1 of 2"),
         ("--id 0 TWO --timeout 2s --compare=5m", "serve 0 of 2 in None, 2s, 300s"),
     ]);
@@ -164,7 +190,7 @@ fn an_operation_is_never_ignored() {
         ("--verify-backup copy", "verify copy"),
         (
             "--config FILE --id 2 --restore copy ONE",
-            "restore copy as 0 of 1 in Some(\"deploy/data\")",
+            "restore copy as 0 of 1 in Some(\"../store/deploy/data\")",
         ),
         ("--id 0 TWO --days 5", "error: --days: expected --certify"),
         ("--id 0 TWO --in-memory --storage data", "error: --in-memory: expected no --storage"),
@@ -202,7 +228,7 @@ fn every_flag_has_its_help_and_is_in_the_book() {
     let book = String::from_iter(pages.map(|page| std::fs::read_to_string(page).expect("text")));
     let words = Vec::from_iter(book.split(|it: char| !it.is_ascii_alphanumeric() && it != '-'));
 
-    for option in Options::command().get_arguments() {
+    for option in help::describe(Options::command(), &program(true)).get_arguments() {
         let flag = format!("--{}", option.get_long().expect("every option is a long flag"));
         assert!(option.get_help().is_some(), "{flag} lacks its help");
         assert!(words.contains(&&*flag), "no page of the book names {flag}");

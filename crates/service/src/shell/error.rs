@@ -1,6 +1,7 @@
 //! Why the program exits with code 2.
 
-use heardof_log::{Address, BackupError, OperationError, RestoreError, UnknownRelease};
+use super::Failure;
+use heardof_log::{Address, BackupError, OperationError, UnknownRelease};
 use heardof_net::NetError;
 use std::io;
 use std::path::PathBuf;
@@ -42,7 +43,7 @@ pub(crate) enum Error {
     #[error(transparent)]
     Backup(#[from] BackupError),
     #[error(transparent)]
-    Restore(#[from] RestoreError),
+    Program(#[from] Failure),
     #[error(transparent)]
     Replica(#[from] NetError),
 }

@@ -3,7 +3,7 @@
 
 use super::error::Error;
 use super::settings::{Flags, Listen, Settings, address, required};
-use super::{config, help};
+use super::{Description, config, help};
 use clap::error::{ContextKind, ErrorKind};
 use clap::{CommandFactory, FromArgMatches, Parser};
 use heardof_log::admin::Access;
@@ -15,42 +15,26 @@ use std::path::Path;
 /// What the program does.
 #[derive(Debug)]
 pub(crate) enum Task {
-    Serve {
-        config: Config,
-        start: Start,
-        listen: Listen,
-        hold: Option<Release>,
-        transfer_share: Option<u8>,
-        operators: Vec<String>,
-        flags: Flags,
-    },
-    Request {
-        address: Address,
-        access: Access,
-        request: Request,
-    },
-    Recover {
-        folder: String,
-        copies: Vec<String>,
-        skips: Skips,
-        config: Config,
-    },
-    Inspect {
-        folder: String,
-        replicas: Config,
-    },
-    Certify {
-        folder: String,
-        replicas: Config,
-        issuance: Issuance,
-    },
-    Restore {
-        file: String,
-        config: Config,
-    },
-    VerifyBackup {
-        file: String,
-    },
+    Serve(Serving),
+    Request { address: Address, access: Access, request: Request },
+    Recover { folder: String, copies: Vec<String>, skips: Skips, config: Config },
+    Inspect { folder: String, replicas: Config },
+    Certify { folder: String, replicas: Config, issuance: Issuance },
+    Restore { file: String, config: Config },
+    VerifyBackup { file: String },
+}
+
+/// How the program runs a replica.
+#[derive(Debug)]
+pub(crate) struct Serving {
+    pub config: Config,
+    pub start: Start,
+    pub listen: Listen,
+    pub http: Option<Address>,
+    pub hold: Option<Release>,
+    pub transfer_share: Option<u8>,
+    pub operators: Vec<String>,
+    pub flags: Flags,
 }
 
 /// What the program asks of a running replica.
@@ -65,12 +49,8 @@ pub(crate) enum Request {
     FinalizeFormats,
 }
 
-/// One replica of a key-value store: any Redis client can use any replica.
 #[derive(Parser, Debug)]
 #[command(
-    name = "heardof-store",
-    override_usage = help::USAGE,
-    after_help = help::EPILOGUE,
     max_term_width = help::MAX_COLUMNS,
     args_override_self = true
 )]
@@ -93,6 +73,8 @@ pub(crate) struct Options {
     requests: Requests,
     #[command(flatten)]
     offline: Offline,
+    #[arg(skip)]
+    has_http: bool,
 }
 
 #[derive(clap::Args, Debug)]
@@ -179,9 +161,9 @@ impl Options {
     /// and `-h` win at any position.
     pub(crate) fn read(
         arguments: &[OsString],
-        version: &'static str,
+        program: &Description,
     ) -> Result<Options, clap::Error> {
-        let command = Options::command().version(version).no_binary_name(true);
+        let command = help::describe(Options::command(), program).no_binary_name(true);
         let mut command = command.mut_args(|option| {
             let has_value = option.get_action().takes_values();
             option.allow_hyphen_values(has_value)
@@ -191,12 +173,19 @@ impl Options {
         let matches = if has("--help") {
             command.try_get_matches_from_mut(["--help"])
         } else if has("-h") || arguments.is_empty() {
-            command = help::shorten(command);
+            command = help::shorten(command, program);
             command.try_get_matches_from_mut(["-h"])
         } else {
             command.try_get_matches_from_mut(arguments)
         };
-        Options::from_arg_matches(&matches.map_err(|error| with_expectation(error, &command))?)
+        let matches = matches.map_err(|error| with_expectation(error, &command))?;
+
+        let mut options = Options::from_arg_matches(&matches)?;
+        if program.has_http {
+            options.has_http = true;
+            options.settings.http = matches.get_one(help::HTTP).cloned();
+        }
+        Ok(options)
     }
 
     /// A warning about an option that has no effect, and that the operator may rely on.
@@ -208,8 +197,11 @@ impl Options {
     /// Reads the files that the task needs, and validates the values that it uses.
     pub(crate) fn task(self) -> Result<Task, Error> {
         self.check_commands()?;
-        let defaults =
-            self.config.as_ref().map(|file| config::read(Path::new(file))).transpose()?;
+        let defaults = self
+            .config
+            .as_ref()
+            .map(|file| config::read(Path::new(file), self.has_http))
+            .transpose()?;
         let settings = self.settings.or(defaults.unwrap_or_default());
         let protection = self.flags.protection();
         if let Some(folder) = self.offline.certify {
@@ -252,7 +244,8 @@ impl Options {
                 skips: self.offline.skips,
                 folder,
             },
-            None => Task::Serve {
+            None => Task::Serve(Serving {
+                http: settings.http(&config)?,
                 config,
                 start,
                 listen: settings.listen()?,
@@ -260,7 +253,7 @@ impl Options {
                 transfer_share: settings.transfer_share()?,
                 operators: settings.operators()?,
                 flags: self.flags,
-            },
+            }),
         })
     }
 

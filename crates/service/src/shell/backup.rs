@@ -1,9 +1,9 @@
 //! The commands on backups: `--backup`, `--verify-backup` and `--restore`.
 
+use super::Program;
 use super::error::Error;
-use crate::Store;
 use heardof_log::admin::Admin;
-use heardof_log::{Backup, Builder, Config, OperationError, internal};
+use heardof_log::{Backup, Builder, OperationError, internal};
 use heardof_net::Deadline;
 use std::io::Write;
 use std::time::Duration;
@@ -34,8 +34,8 @@ pub(crate) fn verify(file: &str) -> Result<(), Error> {
     Ok(())
 }
 
-pub(crate) fn restore(file: &str, config: Config) -> Result<(), Error> {
-    let restored = Builder::new(config).restore_machine(file, Store::default())?;
+pub(crate) fn restore(file: &str, builder: Builder, program: impl Program) -> Result<(), Error> {
+    let restored = program.restore(builder, file.as_ref())?;
     println!("{file}: {}", describe(&restored.backup));
     println!(
         "restored as the new cluster {}. Start this replica, then the others with empty folders. \

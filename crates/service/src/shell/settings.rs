@@ -57,6 +57,9 @@ pub(crate) struct Settings {
     /// whose formats are not final, which keeps the way back; else it finalises them
     #[arg(long, value_name = "RELEASE")]
     pub hold_formats: Option<String>,
+    /// Only a program that serves HTTP has this option.
+    #[arg(skip)]
+    pub http: Option<String>,
 }
 
 /// The settings of a replica that only the command line has.
@@ -110,6 +113,7 @@ impl Settings {
             transfer_share: self.transfer_share.or(defaults.transfer_share),
             operators: self.operators.or(defaults.operators),
             hold_formats: self.hold_formats.or(defaults.hold_formats),
+            http: self.http.or(defaults.http),
         }
     }
 
@@ -158,6 +162,21 @@ impl Settings {
             peers: address("--listen-peers", &self.listen_peers)?,
             clients: address("--listen-clients", &self.listen_clients)?,
         })
+    }
+
+    /// Where this replica serves HTTP: at the only address, or at its own in a list for all.
+    pub(crate) fn http(&self, config: &Config) -> Result<Option<Address>, Error> {
+        let Some(list) = &self.http else { return Ok(None) };
+        let entries = Vec::from_iter(list.split(',').map(str::trim));
+        let own = match entries[..] {
+            [only] => only,
+            _ if entries.len() == config.peer_addresses.len() => entries[config.me],
+            _ => {
+                let expected = "the address of this replica, or one for each entry of --peers";
+                return Err(Error::Combination { option: "--http", expected });
+            }
+        };
+        address("--http", &Some(own.to_string()).filter(|own| !own.is_empty()))
     }
 
     pub(crate) fn transfer_share(&self) -> Result<Option<u8>, Error> {
