@@ -6,6 +6,7 @@ mod counter;
 mod http;
 mod inventory;
 mod kv;
+mod service;
 mod sql;
 mod sqlite;
 mod starter;

@@ -1,0 +1,4 @@
+//! Programs of `heardof-service`, as their clients and operators see them.
+
+mod cluster;
+mod jobs;
