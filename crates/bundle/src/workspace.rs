@@ -11,7 +11,7 @@ use std::{fs, io};
 use toml::{Table, Value};
 
 /// What the crate that `heardof new` creates may depend on. The runtime brings the log.
-const LIBRARIES: [&str; 2] = ["crates/heardof", "crates/runtime"];
+const LIBRARIES: [&str; 3] = ["crates/heardof", "crates/runtime", "crates/service"];
 const ROOT_FILES: [&str; 4] =
     ["Cargo.lock", "LICENSE-APACHE", "LICENSE-MIT", "rust-toolchain.toml"];
 /// The sections of a manifest that refer to files or crates that are not embedded.

@@ -131,20 +131,22 @@ pub(crate) enum Command {
 
 /// `new`
 #[derive(Arguments, Debug)]
-#[command(
-    epilogue = "Example: heardof new guestbook\n\nExit codes: 0 created; 2 usage or environment"
-)]
+#[command(epilogue = "Examples:\n  heardof new guestbook\n  heardof new locks --service\n\n\
+                Exit codes: 0 created; 2 usage or environment")]
 pub(crate) struct New {
     /// The directory to create; its last component names the crate
     #[arg(brief = "The directory to create; it names the crate")]
     pub name: PathBuf,
+    /// Creates a proved object that serves HTTP instead: a lock with leases, in one file
+    #[arg(long, brief = "Creates a proved object that serves HTTP")]
+    pub service: bool,
     /// The source of Heardof, on which the crate depends [default: `heardof` puts a copy into the
     /// crate; other programs use the one that they were built from]
     #[arg(long, value_name = "PATH")]
     #[arg(brief = "Depends on this checkout, instead of a copy")]
     pub heardof: Option<PathBuf>,
-    /// Also copies the libraries that the crate does not use: heardof-runtime, all algorithms of
-    /// heardof-algorithms, and the features `sqlite` and `testing` of heardof-log
+    /// Also copies the libraries that the crate does not use: heardof-runtime, heardof-service, all
+    /// algorithms of heardof-algorithms, and the features `sqlite` and `testing` of heardof-log
     #[arg(long, conflicts_with = "heardof")]
     #[arg(brief = "Also copies the libraries that it does not use")]
     pub all_libraries: bool,

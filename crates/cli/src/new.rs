@@ -1,8 +1,8 @@
 //! `new`: creates a crate with an algorithm, a service around it, and a test that checks and proves
-//! it.
+//! it. With `--service`, the crate is a proved object that serves HTTP.
 //!
 //! Example: `heardof new guestbook` copies `crates/cli/template` to `guestbook`. The workspace
-//! compiles and tests the same files as the program `starter` of `examples`.
+//! compiles and tests the same files as the programs `starter` and `locks` of `examples`.
 
 pub(crate) mod libraries;
 pub(crate) mod vendor;
@@ -20,18 +20,70 @@ use vendor::{Extent, File, VENDOR};
 /// The name of the crate in the template.
 const PLACEHOLDER: &str = "starter";
 
-/// The manifest has another name in the template, because Cargo does not package a directory that
-/// contains one.
-const MANIFEST: &str = include_str!("../template/Cargo.toml.in");
+struct Template {
+    /// It has another name in the template, because Cargo does not package a directory that
+    /// contains a manifest.
+    manifest: &'static str,
+    /// The path, the content and the description of each file.
+    files: &'static [(&'static str, &'static str, &'static str)],
+    /// What the crate needs of the libraries.
+    extent: Extent,
+    next_steps: &'static str,
+}
 
-const TEMPLATE: [(&str, &str); 6] = [
-    (".gitignore", "/target\n/data\n*.key\n*.sign\n"),
-    ("cluster.toml", include_str!("../template/cluster.toml")),
-    ("src/algorithm.proof", include_str!("../template/src/algorithm.proof")),
-    ("src/algorithm.rs", include_str!("../template/src/algorithm.rs")),
-    ("src/main.rs", include_str!("../template/src/main.rs")),
-    ("tests/verify.rs", include_str!("../template/tests/verify.rs")),
-];
+const IGNORED: &str = "/target\n/data\n*.key\n*.sign\n";
+
+const ALGORITHM: Template = Template {
+    manifest: include_str!("../template/Cargo.toml.in"),
+    files: &[
+        (
+            "src/algorithm.rs",
+            include_str!("../template/src/algorithm.rs"),
+            "a replicated log, with its specification",
+        ),
+        (
+            "src/algorithm.proof",
+            include_str!("../template/src/algorithm.proof"),
+            "the record of its proof, which `heardof prove` renews",
+        ),
+        ("src/main.rs", include_str!("../template/src/main.rs"), "a key-value service on it"),
+        (
+            "cluster.toml",
+            include_str!("../template/cluster.toml"),
+            "three processes on this machine",
+        ),
+        (
+            "tests/verify.rs",
+            include_str!("../template/tests/verify.rs"),
+            "checks and proves the algorithm",
+        ),
+    ],
+    extent: Extent::Log,
+    next_steps: "`cargo test`, then `cargo run` for the service's usage",
+};
+
+const SERVICE: Template = Template {
+    manifest: include_str!("../template/service/Cargo.toml.in"),
+    files: &[
+        (
+            "src/main.rs",
+            include_str!("../template/service/src/main.rs"),
+            "a lock with leases, its claims, and its service",
+        ),
+        (
+            "src/main.proof",
+            include_str!("../template/service/src/main.proof"),
+            "the record of its proof, which `heardof prove` renews",
+        ),
+        (
+            "service.toml",
+            include_str!("../template/service/service.toml"),
+            "three replicas on this machine",
+        ),
+    ],
+    extent: Extent::Service,
+    next_steps: "`cargo run` for the usage; after an edit, `heardof prove src/main.rs --record`",
+};
 
 /// Names that Cargo or rustc do not accept for a program, or that shadow the standard library.
 const RESERVED: [&str; 12] = [
@@ -55,9 +107,10 @@ const MAX_NAME: usize = 64;
 pub(crate) fn new(args: &New) -> Result<Verdict, Failure> {
     let directory = &args.name;
     let name = crate_name(directory)?;
+    let template = if args.service { &SERVICE } else { &ALGORITHM };
     let libraries = Libraries::find(args.heardof.as_deref())?;
-    let extent = if args.all_libraries { Extent::All } else { Extent::Needed };
-    let files = files(name, &libraries, extent)?;
+    let extent = if args.all_libraries { Extent::All } else { template.extent };
+    let files = files(name, template, &libraries, extent)?;
 
     fs::create_dir(directory).map_err(|error| match error.kind() {
         ErrorKind::AlreadyExists => {
@@ -72,15 +125,13 @@ pub(crate) fn new(args: &New) -> Result<Verdict, Failure> {
     }
 
     println!("created the crate `{name}` in {}", directory.display());
-    println!("  src/algorithm.rs     a replicated log, with its specification");
-    println!("  src/algorithm.proof  the record of its proof, which `heardof prove` renews");
-    println!("  src/main.rs          a key-value service on it");
-    println!("  cluster.toml         three processes on this machine");
-    println!("  tests/verify.rs      checks and proves the algorithm");
+    for (path, _, description) in template.files {
+        println!("  {path:<20} {description}");
+    }
     if matches!(libraries, Libraries::Vendored(_)) {
         println!("  {VENDOR}       Heardof's libraries; give them a commit of their own");
     }
-    println!("next, in that directory: `cargo test`, then `cargo run` for the service's usage");
+    println!("next, in that directory: {}", template.next_steps);
     Ok(Verdict::Holds)
 }
 
@@ -107,11 +158,18 @@ fn crate_name(directory: &Path) -> Result<&str, Failure> {
     )))
 }
 
-fn files(name: &str, libraries: &Libraries, extent: Extent) -> Result<Vec<File>, Failure> {
-    let manifest = libraries.manifest(&MANIFEST.replace(PLACEHOLDER, name));
-    let mut files = vec![("Cargo.toml".into(), manifest.into())];
-    files
-        .extend(TEMPLATE.map(|(path, text)| (path.into(), text.replace(PLACEHOLDER, name).into())));
+fn files(
+    name: &str,
+    template: &Template,
+    libraries: &Libraries,
+    extent: Extent,
+) -> Result<Vec<File>, Failure> {
+    let manifest = libraries.manifest(&template.manifest.replace(PLACEHOLDER, name));
+    let mut files =
+        vec![("Cargo.toml".into(), manifest.into()), (".gitignore".into(), IGNORED.into())];
+    for (path, text, _) in template.files {
+        files.push((path.to_string(), text.replace(PLACEHOLDER, name).into()));
+    }
     files.extend(libraries.files(extent)?);
     Ok(files)
 }

@@ -46,6 +46,7 @@ mod wire;
 #[cfg(feature = "http")]
 pub use {
     client::{Call, Client, ClientConfig, ClientError},
-    service::Service,
+    heardof_log::Named,
+    service::{Service, proved},
     wire::Reply,
 };

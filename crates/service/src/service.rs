@@ -4,7 +4,8 @@ use crate::backend::{self, Query, ServedLog, Typed};
 use crate::http::Listener;
 use crate::shell::{self, Description, Failure, Program, Replica};
 use crate::wire::is_query_name;
-use heardof_log::{Builder, Copies, Error, Restored, State, WithReceipts};
+use heardof::{objects::Sequential, prelude::Value};
+use heardof_log::{Builder, Copies, Error, Proved, Restored, State, WithReceipts};
 use serde::{Serialize, de::DeserializeOwned};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -45,6 +46,16 @@ pub struct Service<S: State, View = S> {
     configure: Box<dyn Fn(Builder) -> Builder>,
     max_request_bytes: usize,
     version: &'static str,
+}
+
+/// The service of an object that `heardof prove FILE --record` has proved:
+/// `proved::<Lock, Op, Answer>(include_bytes!("main.proof")).run()`.
+///
+/// The operations are its commands. Its queries read the object, and wrap the object's types in
+/// [`Named`](crate::Named). If the record is empty or stale, the program refuses to serve, to restore
+/// and to recover, and names the remedy.
+pub fn proved<O: Sequential<Op, A>, Op: Value, A: Value>(record: &[u8]) -> Service<Proved<O, Op, A>, O> {
+    Service::viewing(Proved::new(record).map_err(|why| why.to_string()), |state| state)
 }
 
 impl<S: State> Service<S> {

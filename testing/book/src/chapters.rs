@@ -34,6 +34,7 @@ chapters! {
     Found = "../../../docs/book/src/found.md";
     Glossary = "../../../docs/book/src/glossary.md";
     Guarantees = "../../../docs/book/src/guarantees.md";
+    Http = "../../../docs/book/src/http.md";
     Infer = "../../../docs/book/src/infer.md";
     InferSuite = "../../../docs/book/src/infer-suite.md";
     Install = "../../../docs/book/src/install.md";
@@ -42,6 +43,7 @@ chapters! {
     Language = "../../../docs/book/src/language.md";
     Ledger = "../../../docs/book/src/ledger.md";
     Linearizable = "../../../docs/book/src/linearizable.md";
+    LockService = "../../../docs/book/src/lock-service.md";
     LogEventLoop = "../../../docs/book/src/log-event-loop.md";
     LogFailures = "../../../docs/book/src/log-failures.md";
     LogPerformance = "../../../docs/book/src/log-performance.md";

@@ -56,6 +56,7 @@ fn the_copy_has_only_what_the_crate_compiles() {
         ("algorithms/log/src/catalogue.proof", true, true),
         ("algorithms/src/zab.rs", false, true),
         ("crates/runtime/src/lib.rs", false, true),
+        ("crates/service/src/lib.rs", false, true),
         ("crates/log/src/simulation/driver.rs", false, true),
         ("crates/log/src/handle/tests.rs", false, false),
         ("crates/explorer/src/page/tests", false, false),
@@ -151,6 +152,20 @@ fn the_crate_resolves_and_its_service_links_no_tool() {
 }
 
 #[test]
+fn a_service_is_the_file_of_the_book_and_links_no_tool() {
+    let directory = moved_crate("new_service", "--service");
+    let source = fs::read_to_string(directory.join("src/main.rs")).expect("it was created");
+    assert!(source.lines().count() <= 100, "the service has grown");
+    assert!(
+        include_str!("../../../../docs/book/src/lock-service.md").contains(&source),
+        "the book shows another service than\n{source}"
+    );
+
+    let tree = cargo(&directory, "tree --edges normal");
+    assert!(tree.contains("heardof-service ") && !tree.contains("heardof-prove "), "{tree}");
+}
+
+#[test]
 fn bad_names_and_sources_are_refused() {
     let here = folder("new_refused");
     fs::create_dir(here.join("taken")).expect("the folder is writable");
@@ -179,9 +194,13 @@ fn bad_names_and_sources_are_refused() {
 #[test]
 fn another_source_is_used_by_its_absolute_path() {
     let here = folder("new_source");
-    for file in
-        ["crates/heardof/Cargo.toml", "crates/log/Cargo.toml", "Cargo.lock", "rust-toolchain.toml"]
-    {
+    for file in [
+        "crates/heardof/Cargo.toml",
+        "crates/log/Cargo.toml",
+        "crates/service/Cargo.toml",
+        "Cargo.lock",
+        "rust-toolchain.toml",
+    ] {
         let path = here.join("starter\"s").join(file);
         fs::create_dir_all(path.parent().expect("it is in a folder"))
             .expect("the folder is writable");

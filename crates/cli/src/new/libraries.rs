@@ -11,8 +11,8 @@ use std::{fs, io};
 /// Stands for the root of the sources in the template's manifest.
 const ROOT: &str = "$HEARDOF";
 
-/// The crates that the manifest names, as directories of the source.
-const DEPENDENCIES: [&str; 2] = ["crates/heardof", "crates/log"];
+/// The crates that the manifests name, as directories of the source.
+const DEPENDENCIES: [&str; 3] = ["crates/heardof", "crates/log", "crates/service"];
 
 static EMBEDDED: OnceLock<Sources> = OnceLock::new();
 
@@ -131,7 +131,10 @@ fn directory(root: &Path, origin: &str) -> Result<Libraries, Failure> {
 mod tests {
     use super::*;
 
-    const TEMPLATE: &str = include_str!("../../template/Cargo.toml.in");
+    const TEMPLATE: &str = concat!(
+        include_str!("../../template/Cargo.toml.in"),
+        include_str!("../../template/service/Cargo.toml.in")
+    );
 
     #[test]
     fn dependencies_from_the_registry_are_exact_versions() {

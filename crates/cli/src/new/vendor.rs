@@ -17,7 +17,7 @@ pub(super) const VERSIONS: [&str; 2] = ["Cargo.lock", "rust-toolchain.toml"];
 /// The directory of the copy in the new crate.
 pub(super) const VENDOR: &str = "vendor/heardof";
 
-/// The crates and files that the template does not use.
+/// The crates and files that no template uses.
 const UNUSED: [&str; 3] = ["algorithms/build.rs", "algorithms/src", "crates/runtime"];
 
 /// The features of the log that the template does not enable, each with its module.
@@ -29,17 +29,19 @@ const HINT: &str = "`heardof new --all-libraries` writes a complete vendor/heard
 /// How much of the libraries a new crate gets.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Extent {
-    /// What the template and its tests compile.
-    Needed,
+    /// What a crate on the log and its tests compile.
+    Log,
+    /// Also `heardof-service`.
+    Service,
     /// Also the runtime, the catalogue of algorithms, and all features of the log.
     All,
 }
 
 /// The files of the copy and its `.gitattributes`, relative to the new crate.
 pub(super) fn files(sources: Sources, extent: Extent) -> Vec<File> {
-    let wanted = sources.iter().filter(|(path, _)| extent == Extent::All || is_needed(path));
+    let wanted = sources.iter().filter(|(path, _)| is_needed(path, extent));
     let mut copy = Vec::from_iter(wanted.map(|&(path, content)| (path.into(), content.into())));
-    if extent == Extent::Needed {
+    if extent != Extent::All {
         copy.extend(replacements());
     }
     // `cargo fmt --all` also formats path dependencies.
@@ -55,12 +57,16 @@ pub(super) fn files(sources: Sources, extent: Extent) -> Vec<File> {
     copy
 }
 
-fn is_needed(path: &str) -> bool {
+fn is_needed(path: &str, extent: Extent) -> bool {
     let stem = Path::new(path).with_extension("");
     let is_unused = UNUSED.iter().any(|unused| Path::new(path).starts_with(unused))
         || UNUSED_FEATURES.iter().any(|(_, module)| stem.starts_with(module));
 
-    !is_unused
+    match extent {
+        Extent::Log => !is_unused && !Path::new(path).starts_with("crates/service"),
+        Extent::Service => !is_unused,
+        Extent::All => true,
+    }
 }
 
 /// The files that stand for what was left out, and that say how to get it.
