@@ -19,7 +19,7 @@ pub use heardof_model::registration::{ComponentVisitor, MethodsOf, ProcessText, 
 pub use heardof_model::spec::{IntoSpec, Source, Spec, Specified};
 pub use heardof_model::value::{DecodeError, Sequence, Value};
 pub use heardof_model::{
-    Context, Datum, Mailbox, Map, Phase, Pid, Set, Sort, broadcast, broadcast_some, implies,
+    Context, Datum, Mailbox, Map, Phase, Pid, Set, Sort, broadcast, broadcast_some, implies, named,
     silent, to, to_all,
 };
 pub use probes::*;
@@ -159,6 +159,21 @@ pub trait Part: Sized {
     fn sequence(&self) -> Option<&dyn Sequence>;
     /// `Sequence::suffix` of a `Vec`, and `Value::to_datum` of any other value.
     fn suffix(&self, start: usize) -> Option<Datum>;
+    /// `Value::HEARDOF_IS_KEY`
+    const IS_KEY: bool;
+    /// `FieldSink::field`
+    fn write_to<S: named::FieldSink>(&self, index: usize, sink: &mut S);
+    /// `FieldSource::read`
+    fn read_into<S: named::FieldSource>(
+        place: &mut Option<Self>,
+        source: &mut S,
+    ) -> Result<(), S::Error>;
+    /// The field that was read, or else `FieldSource::missing`.
+    fn or_missing<S: named::FieldSource>(
+        read: Option<Self>,
+        index: usize,
+        source: &mut S,
+    ) -> Result<Self, S::Error>;
 }
 
 impl<T: Value> Part for T {
@@ -207,6 +222,26 @@ impl<T: Value> Part for T {
     fn suffix(&self, start: usize) -> Option<Datum> {
         self.heardof_sequence()
             .map_or_else(|| Some(self.to_datum()), |sequence| sequence.suffix(start))
+    }
+    const IS_KEY: bool = T::HEARDOF_IS_KEY;
+    #[inline]
+    fn write_to<S: named::FieldSink>(&self, index: usize, sink: &mut S) {
+        sink.field(index, self);
+    }
+    #[inline]
+    fn read_into<S: named::FieldSource>(
+        place: &mut Option<T>,
+        source: &mut S,
+    ) -> Result<(), S::Error> {
+        source.read(place)
+    }
+    #[inline]
+    fn or_missing<S: named::FieldSource>(
+        read: Option<T>,
+        index: usize,
+        source: &mut S,
+    ) -> Result<T, S::Error> {
+        read.map_or_else(|| source.missing(index), Ok)
     }
 }
 

@@ -64,6 +64,7 @@
 //! |---|---|
 //! | start a replica | [`Log::open`] with a [`Config`]; [`Builder`] for further settings; [`Start`] to join a cluster |
 //! | define the state | [`State`] in memory; [`DiskState`] with its own storage; the module `sqlite` |
+//! | replicate a proved `Sequential` object | [`Proved`], [`Named`] |
 //! | write and read | [`Log::propose`], [`Log::read`], [`Error`] |
 //! | act when a deadline passes | [`State::due`], [`State::on_timer`], [`Log::read_timed`] |
 //! | learn the index of a command | [`Entry::index`], [`WithReceipts`] |
@@ -102,6 +103,7 @@ mod message;
 mod meters;
 mod metrics;
 mod note;
+mod object;
 mod obstacle;
 mod operation;
 mod ordering;
@@ -146,6 +148,7 @@ pub use machine::{
 };
 pub use meters::Histogram;
 pub use metrics::{Metrics, Sample};
+pub use object::{Named, ObjectError, Proved};
 pub use operation::OperationError;
 pub use ordering::{Batches, Ordering};
 pub use program_id::{ProgramId, ProgramStatus};

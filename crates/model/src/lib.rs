@@ -5,7 +5,7 @@
 //! * [`components`]: algorithms inside others
 //! * [`mailbox`], [`context`]: what its functions see
 //! * [`system`], [`heard_of`]: what its specification sees
-//! * [`value`], [`datum`]: typed and untyped values
+//! * [`value`], [`datum`]: typed and untyped values; [`named`]: how they are stored with names
 //! * [`spec`], [`registration`], [`ir`]: how the attributes hand it to the tools
 
 // `ir/sample.rs` is also compiled in the tests of other crates.
@@ -26,6 +26,7 @@ pub mod heard_of;
 pub mod ir;
 pub mod mailbox;
 mod map;
+pub mod named;
 pub mod native;
 mod parse;
 mod pid;

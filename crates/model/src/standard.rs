@@ -10,6 +10,7 @@
 
 use crate::datum::{Datum, Sort};
 use crate::declarations::Declarations;
+use crate::named::by_name;
 use crate::value::{DecodeError, Value};
 use std::any::Any;
 use std::sync::Arc;
@@ -62,6 +63,7 @@ impl Sort {
 }
 
 impl<T: Value, E: Value> Value for Result<T, E> {
+    by_name!(composite);
     fn sort() -> Sort {
         Sort::result(T::sort(), E::sort())
     }
@@ -124,6 +126,7 @@ pub fn decode_nanoseconds(input: &mut &[u8]) -> Result<u32, DecodeError> {
 }
 
 impl Value for Duration {
+    by_name!(composite);
     fn sort() -> Sort {
         Sort::duration()
     }

@@ -5,6 +5,7 @@ mod standard;
 
 use crate::datum::{Datum, Sort};
 use crate::declarations::Declarations;
+use crate::named::{Reader, Writer, by_name, narrowed, read_map};
 use crate::{Map, Phase, Pid, Set};
 use std::any::Any;
 use std::fmt;
@@ -52,6 +53,21 @@ pub trait Value: Clone + Eq + Hash + fmt::Debug + Send + Sync + 'static {
     /// `Vec` stay whole.
     #[doc(hidden)]
     fn heardof_shorten(&mut self, _count: usize) {}
+    /// Whether it is [written](Value::heardof_write) as one word, which can be a key in JSON.
+    const HEARDOF_IS_KEY: bool = false;
+    /// Writes it with the names of its fields and variants; by default as its canonical bytes.
+    fn heardof_write<W: Writer>(&self, writer: W) -> W::Output {
+        writer.list(encoded(self).iter())
+    }
+    /// Reads what [`heardof_write`](Value::heardof_write) wrote.
+    fn heardof_read<R: Reader>(reader: R) -> Result<Self, R::Error> {
+        narrowed(reader, R::list, |bytes| decode_all(&bytes).ok(), "the bytes of a value")
+    }
+    /// `number - 1`, as the crate with the derive computes it. For 0 it shows whether that crate has
+    /// overflow checks.
+    fn heardof_decrement(number: u64) -> u64 {
+        number.wrapping_sub(1)
+    }
 }
 
 /// A `Vec` with the type of its elements erased.
@@ -220,8 +236,12 @@ pub fn decode_sequence<T>(
 }
 
 macro_rules! words {
-    ($($t:ty, $sort:expr, $datum:ident, $wide:ty;)*) => {$(
+    ($($t:ty, $sort:expr, $datum:ident, $wide:ty, $named:ident;)*) => {$(
         impl Value for $t {
+            by_name!(key, |value, writer| writer.$named(*value as $wide), |reader| {
+                let what = concat!("a number that fits into `", stringify!($t), "`");
+                narrowed(reader, R::$named, |wide| wide.try_into().ok(), what)
+            });
             fn sort() -> Sort { $sort }
             fn to_datum(&self) -> Datum { Datum::$datum(*self as $wide) }
             fn from_datum(datum: &Datum) -> Option<Self> {
@@ -239,16 +259,17 @@ macro_rules! words {
     )*};
 }
 words! {
-    u8, Sort::Word("u8"), Nat, u64;
-    u16, Sort::Word("u16"), Nat, u64;
-    u32, Sort::Word("u32"), Nat, u64;
-    u64, Sort::Word("u64"), Nat, u64;
-    usize, Sort::Nat, Nat, u64;
-    i32, Sort::Word("i32"), Int, i64;
-    i64, Sort::Word("i64"), Int, i64;
+    u8, Sort::Word("u8"), Nat, u64, unsigned;
+    u16, Sort::Word("u16"), Nat, u64, unsigned;
+    u32, Sort::Word("u32"), Nat, u64, unsigned;
+    u64, Sort::Word("u64"), Nat, u64, unsigned;
+    usize, Sort::Nat, Nat, u64, unsigned;
+    i32, Sort::Word("i32"), Int, i64, signed;
+    i64, Sort::Word("i64"), Int, i64, signed;
 }
 
 impl Value for () {
+    by_name!(|_, writer| writer.unit(), |reader| reader.unit());
     fn sort() -> Sort {
         Sort::Unit
     }
@@ -268,6 +289,7 @@ impl Value for () {
 }
 
 impl Value for bool {
+    by_name!(key, |value, writer| writer.boolean(*value), |reader| reader.boolean());
     fn sort() -> Sort {
         Sort::Bool
     }
@@ -298,6 +320,10 @@ impl Value for bool {
 }
 
 impl Value for Pid {
+    by_name!(key, |pid, writer| writer.unsigned(pid.index() as u64), |reader| {
+        let pid = |index| (index < crate::MAX_PROCESSES as u64).then(|| Pid::new(index as usize));
+        narrowed(reader, R::unsigned, pid, "a process id")
+    });
     fn sort() -> Sort {
         Sort::Pid
     }
@@ -327,6 +353,9 @@ impl Value for Pid {
 }
 
 impl Value for Phase {
+    by_name!(key, |phase, writer| writer.unsigned(crate::phase_to_u64(*phase)), |reader| {
+        reader.unsigned().map(crate::phase_from_u64)
+    });
     fn sort() -> Sort {
         Sort::Phase
     }
@@ -351,6 +380,7 @@ impl Value for Phase {
 }
 
 impl Value for String {
+    by_name!(key, |text, writer| writer.text(text), |reader| reader.text());
     fn sort() -> Sort {
         Sort::Text
     }
@@ -380,6 +410,7 @@ impl Value for String {
 }
 
 impl<T: Value> Value for Option<T> {
+    by_name!(|option, writer| writer.option(option.as_ref()), |reader| reader.option());
     fn sort() -> Sort {
         Sort::Option(Box::new(T::sort()))
     }
@@ -424,6 +455,7 @@ impl<T: Value> Value for Option<T> {
 macro_rules! tuples {
     ($(($($t:ident $k:tt),*))*) => {$(
         impl<$($t: Value),*> Value for ($($t,)*) {
+            by_name!(composite);
             fn sort() -> Sort { Sort::Tuple(vec![$($t::sort()),*]) }
             fn declare(declarations: &mut Declarations) { $($t::declare(declarations);)* }
             fn to_datum(&self) -> Datum { Datum::tuple(vec![$(self.$k.to_datum()),*]) }
@@ -446,6 +478,7 @@ macro_rules! tuples {
 tuples! { (A 0, B 1) (A 0, B 1, C 2) (A 0, B 1, C 2, D 3) (A 0, B 1, C 2, D 3, E 4) }
 
 impl<T: Value + Ord> Value for Set<T> {
+    by_name!(|set, writer| writer.list(set.iter()), |reader| reader.list().map(Self::from_iter));
     fn sort() -> Sort {
         Sort::Set(Box::new(T::sort()))
     }
@@ -484,6 +517,7 @@ impl<T: Value + Ord> Value for Set<T> {
 }
 
 impl<K: Value + Ord, V: Value> Value for Map<K, V> {
+    by_name!(|map, writer| writer.map(map.iter()), |reader| read_map(reader));
     fn sort() -> Sort {
         Sort::Map(Box::new(K::sort()), Box::new(V::sort()))
     }

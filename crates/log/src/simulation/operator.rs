@@ -301,6 +301,7 @@ impl World {
             self.random.number(),
             Shape { replicas: self.shape.replicas.max(host + 1), ..self.shape },
         );
+        earlier.guest = self.guest.clone();
         earlier.oracle.borrow_mut().first_id = 1 << 30;
         earlier.make_whole();
         earlier.load = Some(2 * MS);

@@ -63,7 +63,8 @@ impl State for Alarms {
 
     fn apply(&mut self, command: Command, entry: &Entry) -> Answer {
         let answer = self.ledger.apply(command, entry);
-        if command.id != 0 {
+        // The higher ids are those of a foreign cluster.
+        if (1..1 << 30).contains(&command.id) {
             let delay = DELAY.get().unwrap_or(DELAYS[command.id as usize % DELAYS.len()]);
             let deadline = entry.time + Duration::from_millis(delay);
             self.pending.insert((deadline, command.id));

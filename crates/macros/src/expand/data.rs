@@ -4,7 +4,7 @@
 //! of the variant.
 
 use super::derive::{Derive, Parts, part, standard};
-use super::members;
+use super::{composite, members};
 use heardof_syntax::Errors;
 use heardof_syntax::items::{Filling, Shape, Variant, filled_fields};
 use proc_macro2::TokenStream;
@@ -29,7 +29,7 @@ pub(crate) fn implement(shape: &Shape, input: &DeriveInput) -> TokenStream {
     let (sort, to_datum, from_datum) = (sort(shape), to_datum(shape), from_datum(shape));
     let (visit, encode, decode) = (visit(shape), encode(shape), decode(shape));
     let (declare, members) = (declare(shape, input), members::declare(shape, input));
-    let shorten = shorten(shape);
+    let (shorten, named) = (shorten(shape), composite::value_items(shape));
     let value = shape.implement(
         &quote!(::heardof::__private::Value),
         &quote! {
@@ -49,11 +49,12 @@ pub(crate) fn implement(shape: &Shape, input: &DeriveInput) -> TokenStream {
             ) -> ::heardof::__private::std::result::Result<Self, ::heardof::__private::DecodeError> { #decode }
             #[inline]
             fn heardof_shorten(&mut self, __count: usize) { #shorten }
+            #named
         },
         vec![],
     );
-    let standard = standard(shape);
-    quote!(#standard #value)
+    let (standard, composite) = (standard(shape), composite::implement(shape));
+    quote!(#standard #value #composite)
 }
 
 fn field_sorts(v: &Variant) -> TokenStream {

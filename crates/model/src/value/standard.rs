@@ -6,11 +6,13 @@
 use super::{DecodeError, Value, decode_sequence, encode_len, encode_sequence};
 use crate::datum::{Datum, Sort};
 use crate::declarations::Declarations;
+use crate::named::{by_name, narrowed, read_map};
 use crate::{Map, Set};
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl<T: Value> Value for Vec<T> {
+    by_name!(|list, writer| writer.list(list.iter()), |reader| reader.list());
     fn sort() -> Sort {
         Sort::sequence(T::sort())
     }
@@ -55,6 +57,10 @@ impl<T: Value> super::Sequence for Vec<T> {
 }
 
 impl<T: Value, const N: usize> Value for [T; N] {
+    by_name!(|array, writer| writer.array(array), |reader| {
+        let what = "as many elements as the array has";
+        narrowed(reader, |reader| reader.array::<T>(N), |list| list.try_into().ok(), what)
+    });
     fn sort() -> Sort {
         Sort::array(T::sort(), N)
     }
@@ -85,6 +91,7 @@ impl<T: Value, const N: usize> Value for [T; N] {
 }
 
 impl<T: Value + Ord> Value for BTreeSet<T> {
+    by_name!(|set, writer| writer.list(set.iter()), |reader| reader.list().map(Self::from_iter));
     fn sort() -> Sort {
         Sort::btree(Set::<T>::sort())
     }
@@ -114,6 +121,7 @@ impl<T: Value + Ord> Value for BTreeSet<T> {
 }
 
 impl<K: Value + Ord, V: Value> Value for BTreeMap<K, V> {
+    by_name!(|map, writer| writer.map(map.iter()), |reader| read_map(reader).map(Self::from_iter));
     fn sort() -> Sort {
         Sort::btree(Map::<K, V>::sort())
     }
