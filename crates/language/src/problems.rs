@@ -552,6 +552,17 @@ pub mod objects {
     pub trait Sequential<Op, Answer>: Value + Default {
         /// Executes an operation, and returns its answer.
         fn apply(&mut self, operation: &Op) -> Answer;
+
+        /// Tells the object the log's time, in milliseconds.
+        ///
+        /// The log calls it before every [`apply`](Self::apply), and for a timer. A proof knows
+        /// only that `now` never goes back, and that an operation need not follow.
+        fn advance(&mut self, _now: u64) {}
+
+        /// When the object next wants [`advance`](Self::advance) without a client.
+        fn due(&self) -> Option<u64> {
+            None
+        }
     }
 
     /// The order of the calls of a [`Linearizable`] object. Its properties imply `linearizable`, and
