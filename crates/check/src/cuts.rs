@@ -2,11 +2,12 @@
 //!
 //! Example: `limited to: inputs (u64 0..1), parameter f (usize 0..n); no run for n = 1`.
 
-use crate::domain::{self, number_of, number_sorts, visit};
+use crate::domain::{Operations, self, number_of, number_sorts, visit};
 use crate::limits::MAX_VALUES;
 use crate::options::{Options, open_fields};
 use crate::scope::{Scope, describe, ranges};
 use crate::text::Facts;
+use heardof_core::ir::objects::claims::Signature;
 use heardof_core::ir::adversary::given_request;
 use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::{Bounds, Datum, Sort};
@@ -43,6 +44,8 @@ pub enum Domain {
     Inputs,
     /// The requests.
     Requests,
+    /// The operations of a `Sequential` object, and the time between them.
+    Operations,
     /// A field of the parameters. The name is empty if they are no struct.
     Parameter(&'static str),
     /// The messages that are forged.
@@ -127,9 +130,17 @@ impl Largest<'_> {
         ];
 
         let mut cuts = vec![];
-        for (domain, sort, is_used) in enumerated {
-            if is_used && domain::is_cut(sort) {
-                let mut tried = within(sort, &self.bounds);
+        for (mut domain, mut sort, is_used) in enumerated {
+            let mut limits = vec![];
+            if domain == Domain::Requests
+                && let Some(signature) = Signature::of(a)
+            {
+                (domain, sort) = (Domain::Operations, signature.operation);
+                limits.extend(Operations::of(a, facts, &self.bounds).iter().flat_map(Operations::limits));
+            }
+
+            if is_used && (domain::is_cut(sort) || !limits.is_empty()) {
+                let mut tried = [within(sort, &self.bounds), limits].concat();
                 if domain == Domain::Forgeries && facts.tailors {
                     tried.push("some near the receiver's numbers and the constants".into());
                 } else if facts.widened == domain::Widened::Constants {
@@ -201,6 +212,7 @@ impl fmt::Display for Domain {
         match self {
             Domain::States => f.write_str("states"),
             Domain::Inputs => f.write_str("inputs"),
+            Domain::Operations => f.write_str("operations"),
             Domain::Requests => f.write_str("requests"),
             Domain::Parameter("") => f.write_str("parameters"),
             Domain::Parameter(heardof_core::roles::SIZES) => f.write_str("role sizes"),

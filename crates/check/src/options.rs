@@ -2,7 +2,7 @@
 
 pub use crate::error::CheckError;
 
-use crate::domain::{self, Widened};
+use crate::domain::{self, Operations, Widened};
 use crate::fault::possible;
 use crate::hash::{FastMap, members};
 use crate::limits::{self, MAX_PHASES, MAX_VALUES};
@@ -187,8 +187,8 @@ impl Options {
     }
     /// The phases to explore with n processes.
     pub fn phases(&self, a: &Algorithm, n: usize) -> usize {
-        // Two operations in a row take four rounds.
-        let least = if a.linearizable().is_some() { 4 } else { 0 };
+        // Two operations in a row take four rounds. An object gets as many steps.
+        let least = if a.linearizable().is_some() || a.is_object() { 4 } else { 0 };
         self.phases.unwrap_or(if a.rounds.len() == 1 { least.max(n + 1) } else { 2 })
     }
 }
@@ -388,6 +388,10 @@ fn class(
 /// What the application may ask a process for; nothing where no process looks at that. If processes
 /// may restart, each request and the lack of one also come with a restart.
 pub fn requests(a: &Algorithm, facts: &Facts, bounds: &Bounds) -> Result<Vec<Datum>, CheckError> {
+    if let Some(operations) = Operations::of(a, facts, bounds) {
+        return Ok(operations.requests());
+    }
+
     let extension = Extension::of(a);
     let may_restart = extension.as_ref().is_some_and(Extension::may_restart);
     let most = if may_restart { MOST_REQUESTS / 2 } else { MOST_REQUESTS };

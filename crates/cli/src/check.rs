@@ -104,7 +104,8 @@ fn options(entry: &Entry, args: &args::Check) -> Result<Options, Failure> {
         parameters.push(crate::roles::fixed(entry.machine.algorithm(), given)?);
     }
     Ok(Options {
-        n: args.n.clone(),
+        // A file may have an object beside the algorithm that `-n` is meant for.
+        n: if entry.machine.algorithm().is_object() { Some(1..=1) } else { args.n.clone() },
         values: match args.values {
             None => Options::default().values,
             Some(args::Values::Fixed(k)) => Values::Fixed(k),

@@ -4,6 +4,7 @@
 mod brief;
 mod changes;
 mod full;
+mod operations;
 
 use crate::args;
 use crate::registry::Entry;
@@ -127,6 +128,11 @@ impl<'a> Printer<'a> {
         let mut text = String::new();
         text.extend(place.map(|(file, at)| format!("  --> {file}:{}:{}\n", at.line, at.column)));
         text.extend(documentation(a, name).map(|doc| format!("  {doc}\n")));
+        if a.is_object() {
+            let mut printed = self.printed.lock().unwrap_or_else(PoisonError::into_inner);
+            printed.push(Printed { name: name.into(), run: run.clone(), outline: None });
+            return text + &operations::text(run);
+        }
         text.extend(reason.as_ref().map(brief::why));
 
         let outline = (!self.is_full && !run.before.is_empty()).then(|| match violation {
@@ -274,6 +280,9 @@ pub(crate) fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Val
     out["loop_start"] = json!(v.loop_start);
     if let Some(Timeline(spans)) = timeline(entry, v) {
         out["operations"] = spans.into_iter().map(span_json).collect();
+    }
+    if entry.machine.algorithm().is_object() {
+        out["operations"] = operations::json(&v.run);
     }
     out["command"] = json!(command);
     if let Some((file, at)) = entry.place(&v.property) {

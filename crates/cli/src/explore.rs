@@ -39,7 +39,7 @@ pub(crate) fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdi
 
 /// The one algorithm that a word of the command line names.
 pub(crate) fn only_entry<'a>(registry: &'a Registry, word: &str) -> Result<&'a Entry, Failure> {
-    match registry.named(&[word.to_string()])?.as_slice() {
+    match registry.protocols(&[word.to_string()])?.as_slice() {
         [entry] => Ok(entry),
         several => {
             let names = Vec::from_iter(several.iter().map(|entry| entry.argument())).join(" or ");

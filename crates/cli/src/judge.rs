@@ -42,7 +42,7 @@ pub(crate) fn judge(registry: &Registry, args: &args::Judge) -> Result<Verdict, 
         ));
     } else {
         let entry = explore::only_entry(registry, &args.model)?;
-        if is_history(&files).map_err(malformed)? {
+        if is_history(&files).map_err(malformed)? || entry.is_object() {
             let model = Model::of(&entry.program()).map_err(|why| malformed(why.into()))?;
             history::judge(&Semantics::Model(Box::new(model)), &files, args)?
         } else {

@@ -8,14 +8,17 @@ pub(crate) use entry::{outermost, parts, quoted, split_component};
 
 use crate::Failure;
 use heardof_core::describe::DescribeError;
+use heardof_core::declarations::Declarations;
+use heardof_core::ir::objects::{self, claims::Signature};
 use heardof_core::ir::Algorithm;
 use heardof_core::value::digest_bytes;
-use heardof_core::{Described, Machine, Native};
+use heardof_core::{Described, Machine, Native, Value};
 use heardof_drivers::text::{Lazy, Text};
 use heardof_drivers::typed::{Benched, Of};
 use heardof_reader::File;
 use std::fmt;
 use std::path::Path;
+use std::sync::Arc;
 
 /// The algorithms of a command line, in the order they were added.
 ///
@@ -115,18 +118,46 @@ impl Registry {
         self.wraps
     }
 
-    /// Adds an algorithm under the name of its type in snake case.
+    /// Adds an algorithm under the name of its type in snake case. If it is generic in an object that
+    /// has claims, that object is added too.
     #[must_use]
     pub fn with<P: Described>(mut self) -> Self {
         match Native::<P>::new() {
             Ok(native) => {
                 let name = native.algorithm().name.clone();
+                let object = self.add_objects::<P>(native.algorithm());
                 let entry = Entry::new(name, Box::new(native), Box::new(Of::<P>::default()));
-                self.entries.push(Entry { is_compiled: true, ..entry });
+                self.entries.push(Entry { is_compiled: true, object, ..entry });
             }
             Err(error) => self.errors.push(error),
         }
         self
+    }
+
+    /// Adds the objects of a compiled algorithm that have claims, and returns the last of them.
+    fn add_objects<P: Described>(&mut self, algorithm: &Algorithm) -> Option<Arc<Entry>> {
+        let mut declarations = Declarations::default();
+        [P::declare, P::Request::declare].iter().for_each(|declare| declare(&mut declarations));
+
+        let mut last = None;
+        for signature in objects::signatures(algorithm) {
+            let name = signature.name();
+            if declarations.objects.get(name).is_some_and(|it| it.has_advance) {
+                self.errors.push(DescribeError::Clock { object: name.into() });
+            } else if declarations.claims.contains_key(name) {
+                match signature.describe(&declarations) {
+                    Ok(object) => {
+                        let is_new = |entry: &Entry| entry.name != object.name || *entry.machine.algorithm() != object;
+                        if self.entries.iter().all(is_new) {
+                            self.entries.push(Entry::interpreted(&object));
+                        }
+                        last = Some(Arc::new(Entry::interpreted(&object)));
+                    }
+                    Err(error) => self.errors.push(error),
+                }
+            }
+        }
+        last
     }
 
     /// Why an algorithm is not proved for every n, if it is not.
@@ -216,16 +247,31 @@ impl Registry {
         self.read.iter().find(|e| e.name == name).map_or_else(|| self.find(name), Ok)
     }
 
-    /// Adds an algorithm that was read from a file.
+    /// Adds the algorithms of a file, or only the one called `wanted`.
     pub(crate) fn add_read(
         &mut self,
-        algorithm: Algorithm,
-        file: Place,
-        sources: Vec<(String, String)>,
+        read: &[(Algorithm, Place)],
+        wanted: Option<&str>,
+        sources: &[(String, String)],
     ) {
-        let text = Lazy::read(&algorithm);
-        let entry = Entry::new(algorithm.name, Box::new(text.clone()), Box::new(text));
-        self.read.push(Entry { file: Some(file), sources, ..entry });
+        let entry = |(algorithm, place): &(Algorithm, Place)| Entry {
+            file: Some(place.clone()),
+            sources: sources.to_vec(),
+            ..Entry::interpreted(algorithm)
+        };
+        for own in read.iter().filter(|(it, _)| wanted.is_none_or(|name| it.name == name)) {
+            let signatures = objects::signatures(&own.0);
+            let is_its_object = |(other, _): &&(Algorithm, Place)| {
+                Signature::of(other).is_some_and(|signature| signatures.contains(&signature))
+            };
+            let object = read.iter().find(is_its_object).map(entry).map(Arc::new);
+            self.read.push(Entry { object, ..entry(own) });
+        }
+    }
+
+    /// As [`Registry::named`], without the objects that the named algorithms replicate.
+    pub(crate) fn protocols(&self, words: &[String]) -> Result<Vec<&Entry>, Failure> {
+        Ok(without_replicated_objects(self.named(words)?))
     }
 
     /// The algorithms that these words mean: a name means one, a file all that are in it.
@@ -263,7 +309,7 @@ impl Registry {
 
     /// The one algorithm that this word means, to be run.
     pub(crate) fn running(&self, word: &str) -> Result<&Entry, Failure> {
-        let found = self.named(&[word.to_string()])?;
+        let found = self.protocols(&[word.to_string()])?;
         let [entry] = found.as_slice() else {
             let names: Vec<&str> = found.iter().map(|entry| entry.argument()).collect();
             return Err(Failure::usage(format!(
@@ -295,7 +341,8 @@ impl Registry {
                 .map(|line| line.split(' ').map(String::from).collect())
                 .collect();
         }
-        self.right()
+        without_replicated_objects(self.right().collect())
+            .into_iter()
             .flat_map(|e| [owned(&["check", &e.name]), owned(&["cluster", &e.name])])
             .collect()
     }
@@ -325,6 +372,13 @@ impl Registry {
         };
         Err(Failure::usage(format!("unknown algorithm `{name}`: {hint}")))
     }
+}
+
+/// The entries without the objects that others among them replicate.
+pub(crate) fn without_replicated_objects(mut entries: Vec<&Entry>) -> Vec<&Entry> {
+    let objects = Vec::from_iter(entries.iter().filter_map(|entry| entry.object.as_deref()));
+    entries.retain(|entry| objects.iter().all(|object| object.name != entry.name));
+    entries
 }
 
 #[cfg(test)]

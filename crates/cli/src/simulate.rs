@@ -27,8 +27,8 @@ use subject::{Allowed, Runs, Subject};
 pub(crate) fn simulate(registry: &Registry, args: &args::Simulate) -> Result<Verdict, Failure> {
     let start = now();
     let entries: Vec<&Entry> = match args.all {
-        true => registry.right().collect(),
-        false => registry.named(&args.algorithms)?,
+        true => crate::registry::without_replicated_objects(registry.right().collect()),
+        false => registry.protocols(&args.algorithms)?,
     };
     if let Some(why) = entries.iter().find_map(|entry| entry.cannot_run()) {
         return Err(Failure::usage(why));

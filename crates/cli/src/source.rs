@@ -101,24 +101,17 @@ fn add(registry: &mut Registry, word: &str) -> Result<(), Wrong> {
             reading,
         ));
     }
-    for Read { algorithm, file: k, at } in
-        algorithms.into_iter().filter(|r| name.is_none_or(|name| r.algorithm.name == name))
-    {
+
+    let shown = |path: String| if path == "-" { "standard input".to_string() } else { path };
+    let placed = |Read { algorithm, file: k, at }| {
         let argument =
             if names.len() > 1 { format!("{file}:{}", algorithm.name) } else { file.to_string() };
         let path = reading.files.get(k).map_or(file.to_string(), |f| f.path.display().to_string());
-        let shown = |path: String| if path == "-" { "standard input".to_string() } else { path };
-        let sources = reading
-            .files
-            .iter()
-            .map(|f| (shown(f.path.display().to_string()), f.text.clone()))
-            .collect();
-        registry.add_read(
-            algorithm,
-            Place { word: word.to_string(), argument, file: shown(path), at },
-            sources,
-        );
-    }
+        (algorithm, Place { word: word.to_string(), argument, file: shown(path), at })
+    };
+    let source = |file: &File| (shown(file.path.display().to_string()), file.text.clone());
+    let sources = Vec::from_iter(reading.files.iter().map(source));
+    registry.add_read(&Vec::from_iter(algorithms.into_iter().map(placed)), name, &sources);
     Ok(())
 }
 

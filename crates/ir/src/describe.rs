@@ -63,6 +63,11 @@ pub enum DescribeError {
         /// Where the body of the first begins.
         at: Pos,
     },
+    /// An algorithm is generic in an object that needs the time.
+    Clock {
+        /// The type of the object.
+        object: String,
+    },
     /// The sorts do not fit.
     Sort(SortError),
 }
@@ -94,6 +99,11 @@ impl fmt::Display for DescribeError {
                     calls.join(" calls ")
                 )
             }
+            DescribeError::Clock { object } => write!(
+                f,
+                "`{object}` has `advance`, and an algorithm has no clock to call it; remove the \
+                 algorithm from `cli!`, and run the object as a service on the log"
+            ),
             DescribeError::Sort(error) => write!(f, "{error}"),
         }
     }
@@ -146,6 +156,7 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
     collector.error.take().map_or(Ok(()), Err)?;
 
     let texts = Texts {
+        name: snake_case(P::type_name()),
         type_name: P::type_name().to_string(),
         doc: P::doc().to_string(),
         process: P::source().into(),
@@ -219,6 +230,8 @@ pub fn outline<P: Specified>() -> Algorithm {
 /// types end: the rest is compiled once, not for each.
 #[derive(Clone, Debug)]
 pub struct Texts {
+    /// The name of the algorithm: `last_voting`.
+    pub name: String,
     /// The name of the state type: `LastVoting`.
     pub type_name: String,
     /// The documentation of the state type.
@@ -363,7 +376,7 @@ fn draft(
         specs.push(SpecText { name, kind, speaks, problem, doc, function });
     }
     let mut algorithm = Algorithm {
-        name: snake_case(&type_name),
+        name: texts.name,
         type_name,
         doc: texts.doc,
         generics: texts.generics,

@@ -6,7 +6,11 @@
 //!   nothing of the function `apply`;
 //! - the object *alone*, which applies any sequence of operations, and must not panic.
 //!
+//! An object with [`claims`] is an algorithm of its own, which takes the place of the second.
+//!
 //! The argument for soundness is in `docs/reasons/linearizability.md`.
+
+pub mod claims;
 
 use crate::adversary::uncalled;
 use crate::components::generic::replace;
@@ -115,6 +119,27 @@ pub fn split(algorithm: &Algorithm) -> Option<Split> {
     Some(Split { general, object: instance.alone()? })
 }
 
+/// The types of the object, if the algorithm has a type parameter `O: Sequential<Op, Answer>`.
+pub fn signatures(algorithm: &Algorithm) -> Vec<claims::Signature<'_>> {
+    let sort = |wanted: &str| {
+        algorithm.generics.iter().find(|(name, ..)| name == wanted).map(|(.., sort)| sort)
+    };
+    let signature = |[object, operation, answer]: [&str; 3]| {
+        let (object, operation, answer) = (sort(object)?, sort(operation)?, sort(answer)?);
+        Some(claims::Signature { object, operation, answer })
+    };
+    object_parameters(algorithm).filter_map(signature).collect()
+}
+
+/// The names in each bound `O: Sequential<Op, Answer>`.
+fn object_parameters(algorithm: &Algorithm) -> impl Iterator<Item = [&str; 3]> {
+    algorithm.generics.iter().filter_map(|(name, bounds, _)| {
+        let (_, arguments) = bounds.split(" + ").find_map(|it| it.split_once("Sequential<"))?;
+        let (operation, answer) = arguments.strip_suffix('>')?.split_once(',')?;
+        Some([name.as_str(), operation.trim(), answer.trim()])
+    })
+}
+
 /// An algorithm with a type parameter `O: Sequential<Op, Answer>`.
 struct Instance<'a> {
     algorithm: &'a Algorithm,
@@ -133,11 +158,7 @@ struct Instance<'a> {
 
 impl<'a> Instance<'a> {
     fn of(algorithm: &'a Algorithm) -> Option<Instance<'a>> {
-        let mut objects = algorithm.generics.iter().filter_map(|(name, bounds, _)| {
-            let (_, arguments) = bounds.split(" + ").find_map(|it| it.split_once("Sequential<"))?;
-            let (operation, answer) = arguments.strip_suffix('>')?.split_once(',')?;
-            Some([name.as_str(), operation.trim(), answer.trim()])
-        });
+        let mut objects = object_parameters(algorithm);
         let (Some(parameters), None) = (objects.next(), objects.next()) else { return None };
 
         // Only distinct type parameters keep the algorithm from using a request or an answer as an
@@ -236,7 +257,7 @@ impl<'a> Instance<'a> {
             doc: String::new(),
         };
         let claim = SpecText {
-            name: "never_panics".into(),
+            name: heardof_model::object::NEVER_PANICS.into(),
             kind: SpecKind::Property,
             speaks: Speaks::State,
             problem: None,

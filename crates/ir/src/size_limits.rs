@@ -86,6 +86,11 @@ impl SizeLimits {
         if is_limited { self.check(inflow, &value.to_datum()) } else { Ok(()) }
     }
 
+    /// Whether every value is allowed.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     fn add(&mut self, inflow: Inflow, whole: &Sort, part: &Sort, bits: &Taint<u32>) {
         if !bits.is_empty() && whole.any(&|sort| sort == part) {
             let (whole, part, bits) = (whole.clone(), part.clone(), bits.clone());

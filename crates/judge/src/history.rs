@@ -20,6 +20,7 @@ use crate::input::{File, Line, Malformed, Problem};
 use calls::Recorded;
 use heardof_linear::opaque::Opaque;
 use heardof_linear::text::{Stored, Text};
+use heardof_linear::timed::Timed;
 use heardof_linear::{
     Part, Sequential, counter::Counter, queue::Queue, register::Register, set::Set,
 };
@@ -127,7 +128,10 @@ pub fn judge(
             // The types of a model show whether it has a use for pairs.
             let actions =
                 executor.actions(&mut recorded).map_err(|it| pairs.err().unwrap_or(it))?;
-            let outcome = judge.outcome(&Opaque(&executor), &recorded, &actions);
+            let outcome = match model.timed_actions(&recorded, &actions)? {
+                Some(actions) => judge.outcome(&Timed(&executor), &recorded, &actions),
+                None => judge.outcome(&Opaque(&executor), &recorded, &actions),
+            };
             executor.finish(&mut recorded)?;
             outcome?
         }
@@ -298,7 +302,10 @@ fn violation(recorded: &Recorded, clock: Clock<'_>, part: &Part) -> Violation {
             answer_line: call.answer.map(|answer| answer.line),
             process: values.plain(clients[call.client as usize]).into(),
             text: Vec::from_iter(name.into_iter().chain(argument)).join(" "),
-            result: call.answer.map(|answer| result_text(values, call, answer.result).into()),
+            result: call.answer.map(|answer| {
+                let time = answer.log_time.map(|time| format!(" at {time} ms"));
+                format!("{}{}", result_text(values, call, answer.result), time.unwrap_or_default())
+            }),
             start,
             end,
             is_wrong: *k == part.wrong,

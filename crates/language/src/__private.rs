@@ -1,5 +1,6 @@
 //! What the attributes and derives write paths to. Not for use by hand; it changes without notice.
 
+pub mod alone;
 mod durations;
 mod probes;
 
@@ -14,6 +15,7 @@ pub use durations::DurationTwins;
 pub use heardof_macros::{native, pure};
 pub use heardof_model::declarations::Declarations;
 pub use heardof_model::ir::{Algorithm, Boundary, Field, SpecKind};
+pub use heardof_model::object;
 pub use heardof_model::process::{Faults, Process, Progress, State, provided};
 pub use heardof_model::registration::{ComponentVisitor, MethodsOf, ProcessText, RoundText};
 pub use heardof_model::spec::{IntoSpec, Source, Spec, Specified};

@@ -10,6 +10,7 @@
 //! | `part` | the first wrong answer, and the few calls that contradict it |
 //! | [`register`], `zones`, [`text`], [`queue`], [`set`], [`counter`] | objects whose laws are known |
 //! | [`opaque`], `object` | objects that can only be executed: a model's, and one in Rust |
+//! | [`timed`] | a model's object on a log with a clock, and with timers |
 //! | `arrival` | keeps the search to the order in which values are later seen |
 
 mod arrival;
@@ -23,6 +24,7 @@ pub mod register;
 mod search;
 pub mod set;
 pub mod text;
+pub mod timed;
 mod zones;
 
 pub use call::{Budget, Call, Decision, NEVER};

@@ -49,6 +49,11 @@ pub(crate) trait Steps {
     /// A call is taken, or the last one is given back.
     fn note(&mut self, _call: usize, _is_taken: bool) {}
 
+    /// The steps that it has used since the last call of this, if they are many.
+    fn take_work(&mut self) -> usize {
+        0
+    }
+
     /// The memory that grows with the search.
     fn bytes(&self) -> usize {
         0
@@ -245,6 +250,7 @@ impl<'a> Search<'a> {
 
             let has_advanced = tried != ALL && self.advance(tried as usize);
             budget.spend(1 + std::mem::take(&mut self.candidates.looks) / LOOKS_PER_STEP);
+            budget.spend(self.steps.take_work());
             if has_advanced {
                 tried = 0;
                 continue;

@@ -18,6 +18,7 @@
 //! between. Functions that only the tools call are `#[inline]`, so that rustc generates their code
 //! only in a crate that uses them.
 
+mod claims;
 pub(crate) mod data;
 pub(crate) mod derive;
 mod members;

@@ -71,6 +71,9 @@ pub fn round(args: TokenStream, item: TokenStream) -> TokenStream {
 /// Functions without a mark are helpers, called as `Self::name(..)`. A problem's path brings two
 /// names into play, the trait and a hidden type beside it: import a problem by a glob
 /// (`use heardof::prelude::*`), or write its path.
+///
+/// On a `Sequential` object, `#[invariant]`, `#[property]` and `#[sometimes]` take `(s: &Self)`. The
+/// last two may also take `(old, new)` or `(old, new, operation, answer)`, and `now: u64` may follow.
 #[proc_macro_attribute]
 pub fn spec(args: TokenStream, item: TokenStream) -> TokenStream {
     expand::spec::expand(args.into(), item.into()).into()

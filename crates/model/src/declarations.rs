@@ -1,6 +1,7 @@
 //! What the declaration of a struct or an enum says beyond its sort.
 
 use crate::Sort;
+use crate::object::{Claim, Implementation};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Facts about the user's types, by the name of the type.
@@ -16,6 +17,10 @@ pub struct Declarations {
     pub members: BTreeMap<(String, String), Vec<Member>>,
     /// Further structs and enums that the bodies of functions may use.
     pub local_types: Vec<Sort>,
+    /// The compiled types that implement `Sequential`.
+    pub objects: BTreeMap<String, Implementation>,
+    /// The claims of those that have a `#[spec]`.
+    pub claims: BTreeMap<String, Vec<Claim>>,
 }
 
 /// The mark of a field that the tools fill.
@@ -85,6 +90,16 @@ impl Declarations {
             .entry((of.to_string(), name.to_string()))
             .or_default()
             .push(Member::Read(texts));
+    }
+
+    /// Records that a compiled type implements `Sequential`.
+    pub fn object(&mut self, of: &str, implementation: Implementation) {
+        self.objects.insert(of.into(), implementation);
+    }
+
+    /// Records the claims of a compiled object.
+    pub fn object_claims(&mut self, of: &str, claims: Vec<Claim>) {
+        self.claims.insert(of.into(), claims);
     }
 
     /// Whether the user's code defines `operation` for the type `of`.

@@ -6,7 +6,7 @@
 //! * [`mailbox`], [`context`]: what its functions see
 //! * [`system`], [`heard_of`]: what its specification sees
 //! * [`value`], [`datum`]: typed and untyped values
-//! * [`spec`], [`registration`], [`ir`]: how the attributes hand it to the tools
+//! * [`spec`], [`object`], [`registration`], [`ir`]: how the attributes hand it to the tools
 
 // `ir/sample.rs` is also compiled in the tests of other crates.
 #[cfg(test)]
@@ -27,6 +27,7 @@ pub mod ir;
 pub mod mailbox;
 mod map;
 pub mod native;
+pub mod object;
 mod parse;
 mod pid;
 pub mod process;

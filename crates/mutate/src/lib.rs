@@ -113,6 +113,9 @@ fn parts(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Vec<(Part, Strin
         });
     parts.extend(helpers.map(|k| (Part::Helper(k), algorithm.functions[k].name.clone())));
 
+    // The steps of an object are the tools' own code.
+    parts.retain(|(part, _)| !algorithm.is_object() || matches!(part, Part::Helper(_)));
+
     // The proof of a mutant assumes the properties of its components, so their code must stay.
     parts.retain(|(part, label)| match part {
         Part::Send(k) | Part::Update(k) => !is_generated(&algorithm.rounds[*k].name),

@@ -5,10 +5,12 @@
 //! of the specification.
 
 mod arguments;
+mod object;
 mod outdated;
 mod source;
 mod text;
 
+pub use object::{BrokenClaim, ProvedObject, check_object};
 pub use outdated::Outdated;
 pub use text::{FormatError, Records};
 
@@ -39,6 +41,8 @@ pub struct Record {
     pub assumptions: Vec<String>,
     /// The properties that hold only in lock-step, for readers.
     pub lock_step: Vec<String>,
+    /// The invariants of an object that the proof has added to its source, as text of the IR.
+    pub inferred: Vec<String>,
     /// For readers, too: it depends on the type arguments, and omits the specification.
     fingerprint: u64,
     digest: u64,
@@ -119,6 +123,8 @@ pub enum Cause {
     /// This declaration of ordinary Rust was not beside the proved source, and may change what a
     /// name in the algorithm means.
     Declaration(String),
+    /// The compiled object has no text to compare, for this reason.
+    Undescribed(String),
 }
 
 impl Record {
@@ -166,7 +172,11 @@ impl Record {
         }
 
         // A service recognises its claims by their form, under any name. So it demands all.
-        let mut properties = algorithm.specs.iter().filter(|spec| spec.kind == SpecKind::Property);
+        let is_claim = |kind: &SpecKind| match kind {
+            SpecKind::Invariant(_) => algorithm.is_object(),
+            kind => *kind == SpecKind::Property,
+        };
+        let mut properties = algorithm.specs.iter().filter(|spec| is_claim(&spec.kind));
         let open = properties.find(|property| !self.proved.contains(&property.name));
         open.map_or(Ok(()), |property| Err(Cause::Property(property.name.clone())))
     }
@@ -226,6 +236,10 @@ impl fmt::Display for Unproved {
         let command = command.as_deref().unwrap_or("heardof prove FILE --record");
         match cause {
             Cause::NoRecord => write!(f, "run `{command}`, and pass the file to `Builder::proof`"),
+            Cause::Undescribed(_) => f.write_str(
+                "write `#[pure]` above its `impl Sequential`, and above each `impl` and function \
+                 that this calls",
+            ),
             Cause::LargeParameter(_) => f.write_str("choose smaller parameters"),
             _ => write!(f, "run `{command}` in its crate until it succeeds, and build again"),
         }
@@ -254,6 +268,7 @@ impl fmt::Display for Cause {
             ),
             Cause::Parameter(value) => write!(f, "its proof covers only `{value}`"),
             Cause::LargeParameter(why) => why.fmt(f),
+            Cause::Undescribed(why) => write!(f, "the tools cannot read its compiled code ({why})"),
             Cause::Failed => f.write_str("its last proof has failed"),
             Cause::Property(name) => write!(f, "its proof record lacks the claim `{name}`"),
         }

@@ -3,6 +3,7 @@
 
 use crate::items::Content;
 use crate::names::{everything, item_of, last, name_of, path_of};
+use crate::objects::Object;
 use crate::paths::last_name;
 use crate::types::{Scope, arguments};
 use crate::view::{Definition, usual};
@@ -28,6 +29,8 @@ pub(crate) fn all(world: &World<'_>, root: usize) -> Vec<Read> {
     let processes = Processes::of(world, root);
     modules.iter().for_each(|m| members::check(world, *m));
     let definitions = processes.definitions(world, &|_, _| {});
+    let objects = Vec::from_iter(definitions.iter().filter_map(|it| it.object));
+    objects.iter().for_each(|object| object.check(world));
     definitions.iter().flat_map(typing::bodies).for_each(|body| body.check(world));
     modules.iter().for_each(|m| typing::check_helpers(world, *m));
     // Checking a module can cause further files to be read.
@@ -43,23 +46,23 @@ pub(crate) fn all(world: &World<'_>, root: usize) -> Vec<Read> {
         }
     }
     impls::check(world);
-    if processes.found.is_empty() && world.errors() == 0 {
+    if processes.found.is_empty() && objects.is_empty() && world.errors() == 0 {
         let help = "an algorithm is a struct with `#[derive(State)]`, `#[process] impl Process \
-                    for` it, its rounds, and a `#[spec]`; for a `Sequential` object, add \
-                    `heardof::cli!(Replicated<Object, Op, Answer>);`";
+                    for` it, its rounds, and a `#[spec]`; an object is a type with \
+                    `#[derive(Data)]` and `impl Sequential<Op, Answer> for` it";
         world.report_at(crate::Diagnostic {
             file: 0,
             ..crate::file::at(1, 1, "there is no algorithm in this file", help)
         });
     }
-    twice(world, &processes.found);
+    twice(world, &processes.found, &objects);
     let read: Vec<Read> = if world.errors() > 0 {
         vec![]
     } else {
         definitions.iter().filter_map(Definition::read).collect()
     };
     // No algorithm is left out without a word.
-    if read.len() < processes.found.len() && world.errors() == 0 {
+    if read.len() < processes.found.len() + objects.len() && world.errors() == 0 {
         world.report_at(crate::file::at(
             1,
             1,
@@ -76,6 +79,7 @@ pub(crate) type BeforeProblems<'a> = &'a dyn Fn(Id, Id);
 
 /// The processes of a file, and those that its `cli!` names.
 pub(crate) struct Processes {
+    root: usize,
     found: Vec<Id>,
     /// The states in `cli!`, with their type arguments.
     named: Vec<(Id, Vec<Sort>)>,
@@ -118,23 +122,31 @@ impl Processes {
                 );
             }
         }
-        Processes { found, named }
+        Processes { root, found, named }
     }
 
-    /// The algorithms that have all their parts. The others are reported.
+    /// The algorithms that have all their parts, after those of objects. The others are reported.
     pub(crate) fn definitions<'w, 'l>(
         &self,
         world: &'w World<'l>,
         before_problems: BeforeProblems<'_>,
     ) -> Vec<Definition<'w, 'l>> {
         let define = |process: &Id| Definition::new(world, *process, &self.named, before_problems);
-        self.found.iter().filter_map(define).collect()
+        let algorithms = Vec::from_iter(self.found.iter().filter_map(define));
+
+        let objects = Object::all(world, self.root, &algorithms).into_iter();
+        objects.map(|object| Definition::of_object(world, object)).chain(algorithms).collect()
     }
 }
 
 /// Reports two algorithms of one name.
-fn twice(world: &World<'_>, processes: &[Id]) {
+fn twice(world: &World<'_>, processes: &[Id], objects: &[Object]) {
     let mut names = BTreeSet::new();
+    for object in objects.iter().filter(|object| !names.insert(name_of(world, object.ty))) {
+        let (module, ty) = object.place(world);
+        let message = format!("two objects are called `{}`", last(&ty));
+        world.report(module, ty, message, "give one of them another name");
+    }
     for process in processes {
         let entry = world.entry(*process);
         let Content::Process(item) = &entry.content else { continue };
@@ -220,6 +232,7 @@ impl<'w, 'l> Definition<'w, 'l> {
             problems,
             components: vec![],
             called: vec![],
+            object: None,
         };
 
         let define = |components::Instance { process, state, args }| {

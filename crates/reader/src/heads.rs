@@ -105,10 +105,10 @@ fn show((passing, ty): &(Passing, Ty)) -> String {
 fn parameter(world: &World<'_>, input: &FnArg, scope: &Scope) -> Option<(Passing, Ty)> {
     match input {
         FnArg::Receiver(receiver) => {
-            let passing = if matches!(receiver.kind, ReceiverKind::Reference(..)) {
-                Passing::Shared
-            } else {
-                Passing::Value
+            let passing = match receiver.kind {
+                ReceiverKind::Reference(_, _, Some(_)) => Passing::Changing,
+                ReceiverKind::Reference(..) => Passing::Shared,
+                _ => Passing::Value,
             };
             Some((passing, Ty::of(scope.this.as_ref()?)))
         }

@@ -292,9 +292,11 @@ fn of_impl(world: &World<'_>, module: usize, item: &ItemImpl, called: &Called) {
             (None, None) => !matches!(bare(ty), Type::Path(_) | Type::Macro(_)),
         };
         let is_with_itself = arguments(path).first().is_none_or(|other| !is_other_type(other));
+        // `heardof_log::State` is another trait, with the same name.
+        let is_ours = |name| world.resolve(module, path, Space::Type) == Some(Found::Word(name));
         if value.is_some()
             && is_with_itself
-            && (is_derived(&name) || name == "Value" || name == "State")
+            && (is_derived(&name) || name == "Value" || is_ours("State"))
         {
             let message = format!(
                 "`{name}` is implemented twice for `{}`: its derive has it",

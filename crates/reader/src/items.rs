@@ -10,7 +10,7 @@ use crate::plain::Plain;
 use crate::{attributes, cfg};
 use doubts::Doubts;
 use heardof_syntax::items::{
-    self, Helper, Marked, Members, Methods, Problem, Process, Pure, Round, Shape, Spec, State,
+    self, Claim, Claims, Helper, Marked, Members, Methods, Problem, Process, Pure, Round, Shape, Spec, State,
 };
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::mentions::{Mentions, Owner};
@@ -42,6 +42,8 @@ pub(crate) struct Entry {
     pub mentions: Mentions,
     /// The type of a member of a `#[pure] impl`.
     pub owner: Option<syn::Type>,
+    /// The marked functions, if it is the `#[spec]` of an object. Its content is that of members.
+    pub claims: Option<Vec<Claim>>,
     /// Whether it is a `#[pure] const`, whose content is that of a function.
     pub is_pure_constant: bool,
     /// The source of an item that is translated on demand, until it is.
@@ -445,15 +447,22 @@ impl Items {
             Item::Const(item) => (Some(item.ident.clone()), item.vis.clone()),
             _ => (None, Visibility::Inherited),
         };
+        let mut claims = None;
         let content = match attribute.as_ref().map(crate::paths::last_name).as_deref() {
             Some("process") => items::process(args, item, errors).map(Content::Process),
             Some("round") => items::round(args, item, errors).map(Content::Round),
+            Some("spec") if let Item::Impl(block) = &item && Claims::are(block) => {
+                Ok(Claims::read(args, block.clone(), errors).map_or(Content::Other, |read| {
+                    claims = Some(read.claims);
+                    self.members(read.members)
+                }))
+            }
             Some("spec") => items::spec(args, item, errors).map(Content::Spec),
             Some("problem") => items::problem(args, item, errors).map(Content::Problem),
             _ => Ok(self.pure(args, item, errors).unwrap_or(Content::Other)),
         };
         let entry = Entry::new(name, visibility, content.unwrap_or(Content::Other));
-        Rc::new(Entry { attributes: attribute.into_iter().collect(), is_pure_constant, ..entry })
+        Rc::new(Entry { attributes: attribute.into_iter().collect(), claims, is_pure_constant, ..entry })
     }
 
     /// The item below `#[pure]`.
@@ -473,20 +482,7 @@ impl Items {
                 self.item(item, errors);
                 Content::Redundant
             }
-            Item::Impl(item) if Members::are(&item) => {
-                let Members { item, helpers, .. } = Members::read(item, errors)?;
-                for helper in helpers {
-                    let visibility = if item.trait_.is_some() {
-                        syn::parse_quote!(pub)
-                    } else {
-                        helper.item.vis.clone()
-                    };
-                    let entry = Entry::new(None, visibility, Content::Helper(helper));
-                    self.entries
-                        .push(Rc::new(Entry { owner: Some((*item.self_ty).clone()), ..entry }));
-                }
-                Content::Members(item)
-            }
+            Item::Impl(item) if Members::are(&item) => self.members(Members::read(item, errors)?),
             other => match items::pure(args, other, errors).ok()? {
                 Pure::Helper(helper) => Content::Helper(*helper),
                 Pure::Methods(methods) => Content::Methods(methods),
@@ -496,6 +492,17 @@ impl Items {
                 }
             },
         })
+    }
+
+    /// Adds an entry for each member, and returns the content of their block.
+    fn members(&mut self, Members { item, helpers, .. }: Members) -> Content {
+        for helper in helpers {
+            let visibility =
+                if item.trait_.is_some() { syn::parse_quote!(pub) } else { helper.item.vis.clone() };
+            let entry = Entry::new(None, visibility, Content::Helper(helper));
+            self.entries.push(Rc::new(Entry { owner: Some((*item.self_ty).clone()), ..entry }));
+        }
+        Content::Members(item)
     }
 
     /// A value has no `subject`.
@@ -680,6 +687,7 @@ impl Entry {
             attributes: vec![],
             mentions,
             owner: None,
+            claims: None,
             is_pure_constant: false,
             source: None,
         }

@@ -41,6 +41,7 @@ mod items;
 mod lengths;
 mod members;
 mod names;
+mod objects;
 pub mod outline;
 mod paths;
 mod plain;
@@ -109,6 +110,22 @@ pub fn read(path: &Path, load: Load<'_>, problems: &str) -> io::Result<Reading> 
 /// # Errors
 /// If there is no working directory, or no thread can be started.
 pub fn surroundings(files: &[File], load: Load<'_>) -> io::Result<BTreeSet<String>> {
+    listed(files, load, heardof_syntax::surroundings::of_file)
+}
+
+/// The [`surroundings`] of the `Sequential` objects in these files.
+///
+/// # Errors
+/// As there.
+pub fn surroundings_of_objects(files: &[File], load: Load<'_>) -> io::Result<BTreeSet<String>> {
+    listed(files, load, heardof_syntax::surroundings::of_objects)
+}
+
+fn listed(
+    files: &[File],
+    load: Load<'_>,
+    list: fn(&Path, heardof_syntax::surroundings::Load<'_>) -> BTreeSet<String>,
+) -> io::Result<BTreeSet<String>> {
     let paths = files.iter().map(|file| absolute(&file.path)).collect::<io::Result<Vec<_>>>()?;
     let text = |path: &Path| match paths.iter().position(|known| known == path) {
         Some(index) => Some(files[index].text.clone()),
@@ -117,7 +134,7 @@ pub fn surroundings(files: &[File], load: Load<'_>) -> io::Result<BTreeSet<Strin
     with_stack(|| {
         Ok(paths
             .iter()
-            .flat_map(|path| heardof_syntax::surroundings::of_file(path, &text))
+            .flat_map(|path| list(path, &text))
             .collect())
     })
 }

@@ -8,7 +8,7 @@ use crate::paths::{last_name, owner};
 use crate::types::Scope;
 use crate::view::{Definition, promised};
 use crate::world::{Found, Id, Space, WORDS, World};
-use crate::{helpers, imported, spelling};
+use crate::{helpers, imported, objects, spelling};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_syntax::items::component::Form;
@@ -137,7 +137,7 @@ pub(crate) fn check(world: &World<'_>, module: usize) {
             }
             Content::Spec(s) => {
                 itself(world, module, &s.item.generics, true);
-                has_process(world, module, &s.item.self_ty);
+                has_process(world, module, s);
                 calls(world, module, s.marked.iter().map(|m| &m.text).chain(&s.helpers));
                 repeated(
                     world,
@@ -153,6 +153,9 @@ pub(crate) fn check(world: &World<'_>, module: usize) {
             }
             Content::Members(item) => {
                 helpers::check_block(world, (module, k), item);
+                if entry.claims.is_some() {
+                    objects::check_claims(world, (module, k), item);
+                }
                 if let Some((path, _)) = item.trait_.as_ref().filter(|it| is_sequential(&it.0)) {
                     spelling::of_language(world, module, path, Space::Type);
                 }
@@ -165,11 +168,22 @@ pub(crate) fn check(world: &World<'_>, module: usize) {
 }
 
 /// Reports a specification that belongs to no algorithm, whose marks no tool would see.
-fn has_process(world: &World<'_>, module: usize, ty: &syn::Type) {
+fn has_process(world: &World<'_>, module: usize, spec: &Spec) {
+    let ty = &*spec.item.self_ty;
     let state = item_of(world, module, ty);
     let is_its_process = |id: Id| matches!(&world.entry(id).content, Content::Process(p) if item_of(world, id.0, &p.item.self_ty) == state);
-    if state.is_none() || !everything(world).any(is_its_process) {
-        let name = last(ty);
+    if state.is_some() && everything(world).any(is_its_process) {
+        return;
+    }
+
+    let name = last(ty);
+    if objects::is_object(world, state) {
+        if !spec.marked.is_empty() || !spec.problems.is_empty() {
+            let message = format!("`{name}` is an object, and this specifies an algorithm");
+            let help = "write `#[spec]`, and claims that take `s: &Self` in place of a system";
+            world.report(module, ty, message, help);
+        }
+    } else {
         world.report(
             module,
             ty,
@@ -273,6 +287,12 @@ fn of_trait(world: &World<'_>, module: usize, path: &Path) {
             "a type parameter is a `Value`, `Value + Ord`, or a `JoinSemilattice`",
         );
     }
+}
+
+/// Reports the missing and superfluous members in the `impl Sequential` of an object.
+pub(crate) fn of_sequential(world: &World<'_>, module: usize, item: &ItemImpl) {
+    let (needed, optional) = objects::METHODS.split_at(1);
+    of_impl(world, module, item, &Members::of(needed, optional));
 }
 
 /// Members that are missing, superfluous or there twice.

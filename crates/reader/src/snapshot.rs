@@ -11,15 +11,17 @@ mod layout;
 use crate::diagnostic::position;
 use crate::items::Content;
 use crate::names::{everything, item_of};
+use crate::objects::Object;
 use crate::types::Scope;
 use crate::view::promised;
 use crate::world::{ALGORITHMS, World};
 use crate::{Load, Read, with_stack};
 use heardof_core::describe::snake_case;
+use heardof_core::ir::objects::claims::is_timed;
 use heardof_core::ir::{Algorithm, Pos};
 use heardof_syntax::items::bounds;
 use items::Outline;
-use quote::ToTokens;
+use quote::{ToTokens, quote};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -158,13 +160,13 @@ impl Snapshot {
         let mut additions = vec![];
         for (index, read) in algorithms.iter().enumerate() {
             let instance = instance(world, root, read);
-            let Instance { module, ty, aliases } = instance.ok_or(io::ErrorKind::NotFound)?;
+            let Instance { module, at, ty, aliases } = instance.ok_or(io::ErrorKind::NotFound)?;
             let code = format!(
                 "const _: () = {{ {aliases} impl ::heardof::Entry<{index}> for crate::{HARNESS} \
                  {{ fn serve() {{ ::heardof::serve::<{}>() }} }} }};",
                 ty.to_token_stream()
             );
-            additions.push((&paths[world.module(module).file], position(ty.span().start()), code));
+            additions.push((&paths[world.module(module).file], at, code));
             snapshot.algorithms.push(read.algorithm.clone());
         }
 
@@ -208,6 +210,8 @@ fn catalogue_root(world: &World<'_>) -> String {
 /// The type of an algorithm, as it is written in a module.
 struct Instance {
     module: usize,
+    /// A place in that module.
+    at: Pos,
     ty: syn::Type,
     /// Defines the type parameters in `ty`.
     aliases: String,
@@ -216,6 +220,10 @@ struct Instance {
 /// The type that `cli!` names, or else that of `impl Process`. If it is not the one that was read,
 /// the declarations differ in the comparison.
 fn instance(world: &World<'_>, root: usize, read: &Read) -> Option<Instance> {
+    if read.algorithm.is_object() {
+        return of_object(world, read);
+    }
+
     let state = everything(world).find_map(|id| {
         let Content::Spec(spec) = &world.entry(id).content else { return None };
         let place = (world.module(id.0).file, position(spec.item.self_ty.span().start()));
@@ -226,7 +234,8 @@ fn instance(world: &World<'_>, root: usize, read: &Read) -> Option<Instance> {
         let scope = Scope { module, ..Scope::default() };
         for ty in &world.module(module).items.programs {
             if world.applied(ty, &scope).is_some_and(|(id, _)| id == state) {
-                return Some(Instance { module, ty: ty.clone(), aliases: String::new() });
+                let at = position(ty.span().start());
+                return Some(Instance { module, at, ty: ty.clone(), aliases: String::new() });
             }
         }
     }
@@ -239,7 +248,26 @@ fn instance(world: &World<'_>, root: usize, read: &Read) -> Option<Instance> {
             false => format!("type {} = u64;", param.ident),
         };
         let aliases = generics.type_params().map(alias).collect();
-        let instance = Instance { module: id.0, ty: (**self_ty).clone(), aliases };
+        let at = position(self_ty.span().start());
+        let instance = Instance { module: id.0, at, ty: (**self_ty).clone(), aliases };
         (item_of(world, id.0, self_ty) == Some(state)).then_some(instance)
+    })
+}
+
+/// The compiled algorithm of an object, in the module of its `impl Sequential`.
+fn of_object(world: &World<'_>, read: &Read) -> Option<Instance> {
+    let is_read = |object: &Object| {
+        let (module, ty) = object.place(world);
+        (world.module(module).file, position(ty.span().start())) == (read.file, read.at)
+    };
+    let found = crate::objects::implemented(world).into_iter().find(is_read)?;
+
+    let [object, operation, answer] = found.types(world)?;
+    let state = if is_timed(&read.algorithm) { quote!(Timed) } else { quote!(Untimed) };
+    Some(Instance {
+        module: found.implementation.0,
+        at: position(object.span().start()),
+        ty: syn::parse_quote!(::heardof::__private::alone::#state<#object, #operation, #answer>),
+        aliases: String::new(),
     })
 }

@@ -14,7 +14,7 @@ use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::declarations::Declarations;
 use heardof_core::describe::{
-    Contained, DescribeError, Passage, RoundSource, SpecSource, Texts, assemble, missing_members,
+    Contained, DescribeError, Passage, RoundSource, SpecSource, Texts, assemble, missing_members, snake_case,
 };
 use heardof_core::ir::sorts::{MissingMember, SortError};
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
@@ -32,11 +32,13 @@ impl Definition<'_, '_> {
     /// The algorithm as data, with its place.
     pub(crate) fn read(&self) -> Option<Read> {
         let module = self.world.module(self.spec.0);
-        let entry = self.world.entry(self.spec);
-        let Content::Spec(spec) = &entry.content else { return None };
+        let ty = match &self.world.entry(self.spec).content {
+            Content::Spec(spec) => (*spec.item.self_ty).clone(),
+            _ => self.object?.place(self.world).1,
+        };
         let algorithm = assembled(self, self.texts()?)?;
         spelling::check_types(self, &algorithm);
-        Some(Read { algorithm, file: module.file, at: position(spec.item.self_ty.span().start()) })
+        Some(Read { algorithm, file: module.file, at: position(ty.span().start()) })
     }
 
     /// The methods and defaults that the algorithm or one inside it needs, and that are not
@@ -65,6 +67,10 @@ impl Definition<'_, '_> {
 
     fn texts(&self) -> Option<Texts> {
         let world = self.world;
+        if let Some(object) = self.object {
+            return object.texts(world);
+        }
+
         let entry = self.world.entry(self.process);
         let Content::Process(process) = &entry.content else { return None };
         let entry = self.world.entry(self.state);
@@ -83,6 +89,7 @@ impl Definition<'_, '_> {
         let written = state.state()?;
         let (sources, specs, problems) = self.specification()?;
         Some(Texts {
+            name: snake_case(&name_of(world, self.state)),
             type_name: name_of(world, self.state),
             doc: written.doc.clone(),
             process: passage(world, self.process.0, &process.functions),
@@ -162,7 +169,7 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         DescribeError::Cycle { functions, at } => {
             (functions.first().cloned().unwrap_or_default(), *at)
         }
-        DescribeError::Missing { .. } | DescribeError::Text { .. } => {
+        DescribeError::Clock { .. } | DescribeError::Missing { .. } | DescribeError::Text { .. } => {
             (String::new(), Pos::default())
         }
     };
@@ -192,6 +199,10 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         ));
     } else if let Some((module, signature)) = components::signature(definition, &name) {
         world.report(module, signature, message, "use the types of the component's algorithm");
+    } else if let Some(object) = definition.object {
+        let (module, ty) = object.place(world);
+        let (message, help) = message.split_once("; ").unwrap_or((&message, "check its functions"));
+        world.report(module, ty, message, help);
     } else if let Content::Spec(spec) = &world.entry(definition.spec).content {
         // The function has no place of its own, or it is a problem's: then what does not fit is how
         // the algorithm takes it over.
@@ -261,7 +272,7 @@ fn declarations(world: &World<'_>, texts: &Texts, local_types: Vec<Sort>) -> Dec
 }
 
 /// Functions of a module, with the texts of all helpers that they need.
-fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
+pub(crate) fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
     fn follow(
         world: &World<'_>,
         module: usize,

@@ -7,6 +7,7 @@
 use crate::helpers;
 use crate::items::Content;
 use crate::names::{self, item_of, last, path_of};
+use crate::objects::Object;
 use crate::types::{Scope, arguments, named};
 use crate::world::{Id, Space, World};
 use heardof_core::Sort;
@@ -51,9 +52,27 @@ pub(crate) struct Definition<'w, 'l> {
     pub components: Vec<Definition<'w, 'l>>,
     /// The algorithms whose functions it calls directly.
     pub called: Vec<Definition<'w, 'l>>,
+    /// The object that it is derived from. Its blocks then stand for process and specification.
+    pub object: Option<Object>,
 }
 
-impl Definition<'_, '_> {
+impl<'w, 'l> Definition<'w, 'l> {
+    /// The algorithm of an object.
+    pub(crate) fn of_object(world: &'w World<'l>, object: Object) -> Self {
+        Definition {
+            world,
+            process: object.implementation,
+            state: object.ty,
+            args: vec![],
+            rounds: vec![],
+            spec: object.spec.unwrap_or(object.implementation),
+            problems: vec![],
+            components: vec![],
+            called: vec![],
+            object: Some(object),
+        }
+    }
+
     /// The items with functions that the algorithm consists of, including the helpers that they
     /// call and the members that they may call.
     pub(crate) fn parts(&self) -> Vec<Id> {
@@ -62,6 +81,7 @@ impl Definition<'_, '_> {
             .into_iter()
             .chain(self.rounds.iter().copied())
             .chain(of_problems)
+            .chain(self.object.iter().flat_map(|object| object.functions(self.world)))
             .collect();
         let mut seen = BTreeSet::new();
         let mut next = 0;

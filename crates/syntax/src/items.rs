@@ -1,6 +1,7 @@
 //! One function for each attribute: from the item below it to a plain struct. `Err` is the item as
 //! it was, and what is wrong with it is among the errors.
 
+mod claims;
 pub mod component;
 mod members;
 mod process;
@@ -11,8 +12,9 @@ mod spec;
 mod standard;
 mod state;
 
+pub use claims::{Claim, Claims};
 pub use members::{
-    Members, comparisons, constant, derived_default, is_function_or_problem, is_sequential,
+    Members, comparisons, constant, derived_default, is_function_or_problem, is_sequential, overrides,
 };
 pub use process::{Process, TypeParameter, bounds, process};
 pub use pure::{Helper, Methods, Pure, pure};

@@ -44,11 +44,18 @@ const MAX_FILES: usize = 256;
 /// The declarations around all algorithms of a file, each as one line.
 pub fn of_file(file: &Path, load: Load<'_>) -> BTreeSet<String> {
     let text = load(file).unwrap_or_default();
-    around("process", &[&tokens::of_text(&text)], file, load)
+    around(&|token| token.is_attribute("process"), &[&tokens::of_text(&text)], file, load)
 }
 
-/// The declarations around the algorithm whose `impl Process` begins at this place. `None` if the
-/// file has no `impl` there, as for generated code.
+/// The declarations around all `Sequential` objects of a file, each as one line.
+pub fn of_objects(file: &Path, load: Load<'_>) -> BTreeSet<String> {
+    let text = load(file).unwrap_or_default();
+    let is_trait = |token: &Token| matches!(token, Token::Word(word) if word == "Sequential");
+    around(&is_trait, &[&tokens::of_text(&text)], file, load)
+}
+
+/// The declarations around the algorithm or object whose `impl` begins at this place. `None` if
+/// the file has no `impl` there, as for generated code.
 pub fn of_process(file: &Path, at: LineColumn, load: Load<'_>) -> Option<BTreeSet<String>> {
     const MARKER: &str = "__heardof_this_process";
     let text = load(file)?;
@@ -60,16 +67,16 @@ pub fn of_process(file: &Path, at: LineColumn, load: Load<'_>) -> Option<BTreeSe
     // In a macro, the tokens of a parsed text have no places.
     let (before, after) = text.split_at(line + column);
     let marked = after.starts_with("impl").then(|| format!("{before} #[{MARKER}] {after}"))?;
-    Some(around(MARKER, &[&tokens::of_text(&marked)], file, load))
+    Some(around(&|token| token.is_attribute(MARKER), &[&tokens::of_text(&marked)], file, load))
 }
 
-/// The surroundings of all items with this attribute within the last of the nested `modules`.
-fn around(attribute: &str, modules: &[&[Token]], file: &Path, load: Load<'_>) -> BTreeSet<String> {
+/// The surroundings of all items with such a token within the last of the nested `modules`.
+fn around(is_start: &dyn Fn(&Token) -> bool, modules: &[&[Token]], file: &Path, load: Load<'_>) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for token in modules[modules.len() - 1] {
         if let Token::Group(_, inner) = token {
-            found.extend(around(attribute, &[modules, &[inner]].concat(), file, load));
-        } else if token.is_attribute(attribute) {
+            found.extend(around(is_start, &[modules, &[inner]].concat(), file, load));
+        } else if is_start(token) {
             found.extend(Survey::of(modules, file, load));
         }
     }

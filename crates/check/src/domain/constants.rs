@@ -85,6 +85,13 @@ impl Constants {
         [0, 1, -1].into_iter().flat_map(shifted).filter(|number| self.is_executable(*number))
     }
 
+    /// The constants above 1, by which the time of an object may advance, in ascending order.
+    pub(crate) fn durations(&self) -> impl DoubleEndedIterator<Item = u64> {
+        let is_given = |number: &&i128| (2..=self.max_given()).contains(*number);
+        let given = self.numbers.iter().filter(is_given).filter(|it| self.is_executable(**it));
+        Vec::from_iter(given.filter_map(|number| u64::try_from(*number).ok())).into_iter()
+    }
+
     /// How often one constant, or 1, fits into another: the ticks until a timeout. Only the results
     /// within `range` are listed.
     pub(crate) fn quotients(&self, range: &RangeInclusive<i128>) -> Vec<usize> {

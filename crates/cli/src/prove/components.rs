@@ -13,7 +13,7 @@ use heardof_prove::condition::Problem;
 use heardof_prove::origin::Origin;
 use heardof_prove::requirement::{Requirement, Status};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Each entry behind its components, at any depth.
@@ -23,6 +23,11 @@ pub(crate) fn with_components<'a>(entries: &[&'a Entry]) -> Vec<&'a Entry> {
         all.extend(with_components(&Vec::from_iter(entry.components())));
         all.push(*entry);
     }
+
+    // An object with claims is an entry of its own, and a component of the algorithm around it.
+    let mut objects = BTreeSet::new();
+    let is_claimed = |entry: &Entry| entry.machine.algorithm().is_object();
+    all.retain(|entry| !is_claimed(entry) || objects.insert((&entry.name, entry.digest())));
     all
 }
 
@@ -133,8 +138,7 @@ pub(crate) struct Usage {
 impl Usage {
     /// The proof is for every object, and so assumes only that this one does not panic.
     fn of_object(object: &Algorithm) -> Usage {
-        let assumed = object.specs.iter().filter(|spec| spec.kind == SpecKind::Property);
-        let assumed = assumed.map(|spec| spec.name.clone()).collect();
+        let assumed = vec![heardof_core::object::NEVER_PANICS.into()];
         Usage { algorithm: object.name.clone(), assumed, ..Usage::default() }
     }
 

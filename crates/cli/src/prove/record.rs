@@ -9,7 +9,8 @@ use super::write;
 use crate::registry::{Entry, Registry, quoted};
 use crate::show::program;
 use crate::{Failure, Verdict, args, source};
-use heardof_core::ir::Algorithm;
+use heardof_core::ir::text::print_function;
+use heardof_core::ir::{Algorithm, Pos, SpecKind, SpecText};
 use heardof_node::proof::{FormatError, Record, Records};
 use heardof_prove::requirement::Status;
 use std::io::ErrorKind;
@@ -118,9 +119,13 @@ impl<'a> Recorder<'a> {
             }
         }
 
-        let surroundings = heardof_reader::surroundings(&files, &load)
-            .map_err(|error| Failure::usage(format!("--record: {}: {error}", entry.name)))?;
         let mut source = rewritten.unwrap_or(entry.machine.algorithm()).clone();
+        let list = match source.is_object() {
+            true => heardof_reader::surroundings_of_objects,
+            false => heardof_reader::surroundings,
+        };
+        let surroundings = list(&files, &load)
+            .map_err(|error| Failure::usage(format!("--record: {}: {error}", entry.name)))?;
         source.surroundings.0.extend(surroundings);
         Ok(source)
     }
@@ -151,10 +156,26 @@ fn record(
             record.proved.push(requirement.name.clone());
         }
     }
+    if source.is_object() {
+        record.inferred = inferred_invariants(source, judged.machine.algorithm());
+    }
     record.assumptions = judgement.assumptions.statements();
     record.lock_step = crate::lock_step::names(judged);
     record.lock_step.retain(|name| record.proved.contains(name));
     record
+}
+
+/// A service needs these to tell whether the proof covers an object that another source has stored.
+fn inferred_invariants(source: &Algorithm, judged: &Algorithm) -> Vec<String> {
+    let is_inferred = |spec: &&SpecText| {
+        matches!(spec.kind, SpecKind::Invariant(_)) && source.spec(&spec.name).is_none()
+    };
+    let text = |spec: &SpecText| {
+        let mut function = spec.function.clone();
+        function.body.iter_mut().for_each(|body| body.walk_mut(&mut |e| e.at = Pos::default()));
+        print_function(&function)
+    };
+    judged.specs.iter().filter(is_inferred).map(text).collect()
 }
 
 impl<'a> Target<'a> {

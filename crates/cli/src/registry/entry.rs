@@ -36,6 +36,8 @@ pub struct Entry {
     pub(crate) sources: Vec<(String, String)>,
     /// Whether its machine runs compiled functions.
     pub(crate) is_compiled: bool,
+    /// The entry of its `Sequential` object, if that has claims.
+    pub(super) object: Option<Arc<Entry>>,
     pub(super) known: OnceLock<Known>,
     pub(super) components: OnceLock<Vec<Entry>>,
     /// If a command has derived it from an entry of the registry.
@@ -82,10 +84,17 @@ impl Entry {
             file: None,
             sources: vec![],
             is_compiled: false,
+            object: None,
             known: OnceLock::new(),
             components: OnceLock::new(),
             derived: None,
         }
+    }
+
+    /// An algorithm that the evaluator executes.
+    pub(super) fn interpreted(algorithm: &Algorithm) -> Entry {
+        let text = Lazy::read(algorithm);
+        Entry::new(algorithm.name.clone(), Box::new(text.clone()), Box::new(text))
     }
 
     /// Identifies the text with everything that is claimed of it, as JSON has it.
@@ -118,6 +127,7 @@ impl Entry {
             file: self.file.clone(),
             sources: self.sources.clone(),
             is_compiled: false,
+            object: self.object.clone(),
             known: OnceLock::new(),
             components: OnceLock::new(),
             derived: Some(Derived {
@@ -158,7 +168,7 @@ impl Entry {
     }
 
     /// The algorithms whose proofs its own needs. Each component is called `outer@field`. The object
-    /// of a generic algorithm follows, as `outer@apply`.
+    /// of a generic algorithm follows, as `outer@apply`, or under its own name if it has claims.
     pub(crate) fn components(&self) -> &[Entry] {
         let outer = self.machine.algorithm();
         self.components.get_or_init(|| {
@@ -168,7 +178,11 @@ impl Entry {
             };
             let object = self.derived.as_ref().and_then(|derived| derived.object.clone());
             let object = object.or_else(|| Some(objects::split(outer)?.object));
-            let object = object.map(|algorithm| self.part(OBJECT, &algorithm));
+            // Without `advance`, the algorithm of the claims takes the same steps.
+            let object = object.map(|algorithm| match &self.object {
+                Some(claimed) => claimed.extended(claimed.machine.algorithm().clone()),
+                None => self.part(OBJECT, &algorithm),
+            });
             outer.contracted_components().iter().map(entry).chain(object).collect()
         })
     }
@@ -184,6 +198,7 @@ impl Entry {
             file: None,
             sources: self.sources.clone(),
             is_compiled: false,
+            object: None,
             known: OnceLock::new(),
             components: OnceLock::new(),
             derived: Some(Derived {
@@ -206,9 +221,10 @@ impl Entry {
         self.name.contains('@')
     }
 
-    /// Whether it is the object of a generic algorithm.
+    /// Whether it is an object, with its own claims or as a part of a generic algorithm.
     pub(crate) fn is_object(&self) -> bool {
-        split_component(&self.name).is_some_and(|(_, name)| name == OBJECT)
+        self.machine.algorithm().is_object()
+            || split_component(&self.name).is_some_and(|(_, name)| name == OBJECT)
     }
 
     /// The entry for runs with at most `count` late messages.
@@ -278,6 +294,11 @@ impl Entry {
     /// those that only a proof asks for.
     pub fn cannot_run(&self) -> Option<String> {
         let a = self.machine.algorithm();
+        if a.is_object() {
+            let help = "serve it with `heardof-service`, or name `Replicated<..>` in `heardof::cli!`";
+            return Some(format!("{}: an object has no protocol to run; {help}", self.argument()));
+        }
+
         let is_judged = |spec: &&SpecText| {
             matches!(
                 spec.kind,

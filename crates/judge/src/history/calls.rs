@@ -54,6 +54,8 @@ pub(super) struct Answer {
     /// The index of its record.
     pub(super) end: u32,
     pub(super) result: Option<u32>,
+    /// The time at which a log has applied the call, if it is a whole number.
+    pub(super) log_time: Option<u64>,
     /// Whether it has no result, and `false` under another key.
     pub(super) has_stray_false: bool,
 }
@@ -186,8 +188,9 @@ impl Reader {
             return Err(Problem::key("f", "that of the call of this process"));
         }
 
-        let answer =
-            Answer { line, end: index, result: value, has_stray_false: record.has_stray_false };
+        let log_time = record.log_time.as_ref().and_then(Value::as_u64);
+        let has_stray_false = record.has_stray_false;
+        let answer = Answer { line, end: index, result: value, log_time, has_stray_false };
         call.answer = (kind == "ok").then_some(answer);
         self.recorded.failed += usize::from(kind == "fail");
         self.recorded.calls.extend((kind != "fail").then_some(call));

@@ -32,6 +32,7 @@ pub(super) struct Fields {
     #[serde(default, deserialize_with = "also_null")]
     pub(super) value: Option<Value>,
     pub(super) time: Option<Value>,
+    pub(super) log_time: Option<Value>,
     /// Whether it has no `value`, and `false` under another key.
     #[serde(skip)]
     pub(super) has_stray_false: bool,
@@ -69,12 +70,12 @@ impl Record for Fields {
     }
 
     fn from_object(mut object: Object) -> Fields {
-        let [process, kind, f, key, time] = ["process", "type", "f", "key", "time"]
+        let [process, kind, f, key, time, log_time] = ["process", "type", "f", "key", "time", "log_time"]
             .map(|key| object.swap_remove(key).filter(|value| !value.is_null()));
         let value = object.swap_remove("value");
         let has_stray_false =
             value.is_none() && object.values().any(|it| it.as_bool() == Some(false));
-        Fields { process, kind, f, key, value, time, has_stray_false }
+        Fields { process, kind, f, key, value, time, log_time, has_stray_false }
     }
 
     fn from_flat_json(text: &str) -> Option<Fields> {

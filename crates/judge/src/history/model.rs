@@ -12,10 +12,12 @@ use crate::gaps::Gap;
 use crate::input::{Line, Malformed, Problem};
 use heardof_core::history::Object;
 use heardof_core::machine::Stuck;
+use heardof_core::sequential::SequentialObject;
 use heardof_core::typed::Typed;
 use heardof_core::{Datum, MAX_PROCESSES, Sort};
 use heardof_drivers::json_values::Reader;
 use heardof_linear::opaque::{self, Action};
+use heardof_linear::timed;
 use rustc_hash::FxHashMap;
 use serde_json::{Value, json};
 use std::cell::RefCell;
@@ -28,11 +30,18 @@ const MAX_KEPT_BYTES: usize = 32 << 20;
 /// The calls of each variant that are executed on trial.
 const TRIALS_PER_VARIANT: usize = 8;
 
-/// The object of a `Linearizable` algorithm.
+/// A `Sequential` object, or that of a `Linearizable` algorithm.
 #[derive(Debug)]
 pub struct Model {
-    object: Object,
+    object: Kind,
     request: Sort,
+    answer: Sort,
+}
+
+#[derive(Debug)]
+enum Kind {
+    Linearizable(Box<Object>),
+    Sequential(Box<SequentialObject>),
 }
 
 impl Model {
@@ -40,10 +49,72 @@ impl Model {
     /// If the algorithm has no object.
     pub fn of(typed: &Typed) -> Result<Model, Problem> {
         let missing = "a history of clients needs `register`, `map`, `queue`, `set`, `counter`, \
-                       `lock`, or a model with `#[spec(Linearizable)]`";
-        let object = Object::of(typed).map_err(|why| Problem::Model(why.to_string()))?;
+                       `lock`, a `Sequential` object, or a model with `#[spec(Linearizable)]`";
+        let unusable = |why: Stuck| Problem::Model(why.to_string());
+        if let Some(object) = SequentialObject::of(&typed.source).map_err(unusable)? {
+            let signature = object.signature();
+            let (request, answer) = (signature.operation.clone(), signature.answer.clone());
+            return Ok(Model { object: Kind::Sequential(Box::new(object)), request, answer });
+        }
+
+        let object = Object::of(typed).map_err(unusable)?;
         let object = object.ok_or_else(|| Problem::Model(missing.into()))?;
-        Ok(Model { object, request: typed.source.request.clone() })
+        let (request, answer) = (typed.source.request.clone(), object.answer_sort().clone());
+        Ok(Model { object: Kind::Linearizable(Box::new(object)), request, answer })
+    }
+
+    /// The actions with the times of the log. `None` if neither the model nor the history has any.
+    pub(super) fn timed_actions(
+        &self,
+        recorded: &Recorded,
+        actions: &[Action],
+    ) -> Result<Option<Vec<timed::Action>>, Malformed> {
+        let answers = || recorded.calls.iter().filter_map(|call| call.answer);
+        if !self.reads_time() && answers().all(|answer| answer.log_time.is_none()) {
+            return Ok(None);
+        }
+        if let Some(answer) = answers().find(|answer| answer.log_time.is_none()) {
+            let help = "the `time` in the answer of the service, in whole milliseconds";
+            return Err(answer.line.error(Problem::key("log_time", help)));
+        }
+
+        let timed = |(call, action): (&Call, &Action)| timed::Action {
+            operation: action.operation,
+            result: action.result,
+            time: call.answer.and_then(|answer| answer.log_time),
+        };
+        Ok(Some(recorded.calls.iter().zip(actions).map(timed).collect()))
+    }
+
+    fn reads_time(&self) -> bool {
+        matches!(&self.object, Kind::Sequential(object) if object.is_timed())
+    }
+
+    fn initial(&self) -> Result<Datum, Stuck> {
+        match &self.object {
+            Kind::Linearizable(object) => object.initial(),
+            Kind::Sequential(object) => Ok(object.initial()),
+        }
+    }
+
+    fn is_refusal(&self, answer: &Datum) -> bool {
+        matches!(&self.object, Kind::Linearizable(object) if object.is_refusal(answer) == Ok(true))
+    }
+
+    /// The next state and the answer. `None` if the step is impossible.
+    fn step(
+        &self,
+        state: &Datum,
+        time: u64,
+        operation: Option<&Datum>,
+    ) -> Result<Option<(Datum, Option<Datum>)>, Stuck> {
+        match (&self.object, operation) {
+            (Kind::Sequential(object), _) => object.step(state, time, operation).map(Some),
+            (Kind::Linearizable(object), Some(operation)) => {
+                Ok(object.attempt(state, operation)?.map(|(next, answer)| (next, Some(answer))))
+            }
+            (Kind::Linearizable(_), None) => Ok(None),
+        }
     }
 
     /// `f` names a variant of the request, in any case, and `value` has its fields. Without `f`, `value`
@@ -134,7 +205,7 @@ pub(super) struct Executor<'a> {
 
 impl<'a> Executor<'a> {
     pub(super) fn new(model: &'a Model) -> Result<Self, Problem> {
-        let initial = model.object.initial();
+        let initial = model.initial();
         let initial = initial.map_err(|why| Problem::Model(format!("`initial_object`: {why}")))?;
 
         let mut tables = Tables::default();
@@ -150,14 +221,17 @@ impl<'a> Executor<'a> {
             let operation = operation.map_err(|problem| call.line.error(problem))?;
             operations.push((variant(&operation), self.tables.get_mut().others.number(operation)));
         }
-        self.try_out(&operations);
+        // A trial has no time, so the results of such an object are always compared.
+        if !self.model.reads_time() {
+            self.try_out(&operations);
+        }
 
         let mut actions = vec![];
         for (call, (variant, operation)) in
             std::mem::take(&mut recorded.calls).into_iter().zip(operations)
         {
             let result = self.result(&call, variant, &recorded.values)?;
-            if result.as_ref().is_some_and(|it| self.model.object.is_refusal(it) == Ok(true)) {
+            if result.as_ref().is_some_and(|it| self.model.is_refusal(it)) {
                 recorded.failed += 1;
                 continue;
             }
@@ -203,7 +277,7 @@ impl<'a> Executor<'a> {
 
     fn is_silent(&self, variant: u32) -> bool {
         let variants = &self.tables.borrow().variants;
-        *self.model.object.answer_sort() == Sort::Unit
+        self.model.answer == Sort::Unit
             || variants.get(&variant).is_some_and(|it| it.is_update && !it.has_other_results)
     }
 
@@ -214,7 +288,7 @@ impl<'a> Executor<'a> {
         values: &Values,
     ) -> Result<Option<Datum>, Malformed> {
         let Some(answer) = call.answer else { return Ok(None) };
-        let typed = |result: u32| read(&values.parsed(result), self.model.object.answer_sort());
+        let typed = |result: u32| read(&values.parsed(result), &self.model.answer);
         let is_echo =
             |result: u32| result == call.argument.unwrap_or(NULL) && self.is_silent(variant);
 
@@ -240,25 +314,13 @@ impl<'a> Executor<'a> {
 
 impl opaque::Model for Executor<'_> {
     fn execute(&self, state: u32, operation: u32) -> Option<(u32, u32)> {
-        let tables = &mut *self.tables.borrow_mut();
-        if let Some(known) = tables.steps.get(&(state, operation)) {
+        if let Some(known) = self.tables.borrow().steps.get(&(state, operation)) {
             return *known;
         }
 
-        let asked = &tables.others.all[operation as usize];
-        let kind = variant(asked);
-        let attempt = self.model.object.attempt(&tables.states.all[state as usize], asked);
-        let attempt = attempt.map_err(|why| tables.failure = Some(why)).ok().flatten();
-        let step = attempt
-            .map(|(next, result)| (tables.states.number(next), tables.others.number(result)));
-
-        if let Some((next, result)) = step {
-            let first = Variant { result, has_other_results: false, is_update: false };
-            let variant = tables.variants.entry(kind).or_insert(first);
-            variant.has_other_results |= result != variant.result;
-            variant.is_update |= next != state;
-        }
-        tables.steps.insert((state, operation), step);
+        let step = timed::Model::step(self, state, 0, Some(operation));
+        let step = step.and_then(|(next, result)| Some((next, result?)));
+        self.tables.borrow_mut().steps.insert((state, operation), step);
         step
     }
 
@@ -268,11 +330,50 @@ impl opaque::Model for Executor<'_> {
     }
 
     fn begin(&self) {
-        if self.bytes() > MAX_KEPT_BYTES {
+        if opaque::Model::bytes(self) > MAX_KEPT_BYTES {
             let tables = &mut *self.tables.borrow_mut();
             let initial = std::mem::take(&mut tables.states).all.swap_remove(0);
             tables.states.number(initial);
             tables.steps = FxHashMap::default();
         }
+    }
+}
+
+impl timed::Model for Executor<'_> {
+    fn step(&self, state: u32, time: u64, operation: Option<u32>) -> Option<(u32, Option<u32>)> {
+        let tables = &mut *self.tables.borrow_mut();
+        let asked = operation.map(|operation| &tables.others.all[operation as usize]);
+        let kind = asked.map(variant);
+        let step = self.model.step(&tables.states.all[state as usize], time, asked);
+        let (next, result) = step.map_err(|why| tables.failure = Some(why)).ok()??;
+
+        let next = tables.states.number(next);
+        let result = result.map(|result| tables.others.number(result));
+        if let Some((kind, result)) = kind.zip(result) {
+            let first = Variant { result, has_other_results: false, is_update: false };
+            let variant = tables.variants.entry(kind).or_insert(first);
+            variant.has_other_results |= result != variant.result;
+            variant.is_update |= next != state;
+        }
+        Some((next, result))
+    }
+
+    fn due(&self, state: u32) -> Option<u64> {
+        let Kind::Sequential(object) = &self.model.object else { return None };
+        let tables = &mut *self.tables.borrow_mut();
+        let due = object.due(&tables.states.all[state as usize]);
+        due.map_err(|why| tables.failure = Some(why)).ok()?
+    }
+
+    fn reads_time(&self) -> bool {
+        self.model.reads_time()
+    }
+
+    fn bytes(&self) -> usize {
+        opaque::Model::bytes(self)
+    }
+
+    fn begin(&self) {
+        opaque::Model::begin(self);
     }
 }

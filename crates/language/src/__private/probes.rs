@@ -36,6 +36,10 @@ pub trait NoMembers {
     fn __heardof_default(_: PhantomData<Self>) -> Offer {
         None
     }
+    /// It has no claims.
+    fn __heardof_claims(_: PhantomData<Self>) -> Offer {
+        None
+    }
     /// It is no `Sequential` object.
     fn __heardof_sequential(_: PhantomData<Self>) -> Offer {
         None

@@ -6,7 +6,7 @@
 //! `NoMembers`. Hidden functions are declared for the type argument `Universal`, so that a path to
 //! them needs no arguments.
 
-use super::{Undocumented, names, source};
+use super::{Undocumented, claims, names, source};
 use heardof_syntax::Errors;
 use heardof_syntax::items::{Helper, Members, Shape, derived_default, is_sequential};
 use heardof_syntax::lower::hidden_member;
@@ -58,9 +58,11 @@ pub(crate) fn expand(
         Some((path, _)) if is_sequential(path) => "__heardof_sequential",
         Some(_) => "__heardof_default",
     };
+    let is_object = item.trait_.as_ref().is_some_and(|(path, _)| is_sequential(path));
+    let object = is_object.then(|| claims::declare_implementation(of, item));
     let answer = Ident::new(answer, item.self_ty.span());
     let answer = (!names.is_empty()).then(|| {
-        let body = quote!(#(#lattice)* #private::std::option::Option::Some(|__declarations| { #(#offers)* }));
+        let body = quote!(#(#lattice)* #private::std::option::Option::Some(|__declarations| { #(#offers)* #object }));
         quote_spanned!(item.self_ty.span()=> #Undocumented pub fn #answer<__T>(_: __T) -> ::heardof::__private::Offer { #body })
     });
     quote! {
@@ -82,6 +84,7 @@ pub(crate) fn declare(shape: &Shape, input: &DeriveInput) -> TokenStream {
         use #private::{NoMembers as _, Unknown as _};
         #private::declare_members(__declarations, #name, #ident::#methods(#this), #ident::__heardof_default(#this), || #derived);
         #private::declare_offer(__declarations, #ident::__heardof_sequential(#this));
+        #private::declare_offer(__declarations, #ident::__heardof_claims(#this));
     }
 }
 

@@ -4,7 +4,7 @@
 //! example, `majority(k)` in a round marks `fn majority`, and a `fn main` stays ordinary Rust. rustc
 //! still resolves each call, and an item that lacks the attribute is an error.
 
-use heardof_syntax::items::{self, Members, Pure};
+use heardof_syntax::items::{self, Claims, Members, Pure};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::imports;
 use heardof_syntax::parse::attrs::{is, is_conditional};
@@ -321,6 +321,8 @@ fn translations(item: &Item) -> Vec<Lowered> {
             items::process(args, item, errors).ok().map(|read| read.functions)
         }
         item if has("round") => items::round(args, item, errors).ok().map(|read| read.functions),
+        Item::Impl(item) if has("spec") && Claims::are(&item) => Claims::read(args, item, errors)
+            .map(|read| read.members.helpers.into_iter().map(|helper| helper.function).collect()),
         item if has("spec") => items::spec(args, item, errors)
             .ok()
             .map(|read| texts(read.marked).chain(read.helpers).collect()),

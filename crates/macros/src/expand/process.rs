@@ -27,7 +27,7 @@ pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
         let checks = names::checks(Owner::Impl(&item), &functions, errors);
         let source = source(&functions, errors);
         let called = errors.is_empty().then(|| visit_called(direct_calls(&item, &functions)));
-        let surroundings = list_surroundings(item.impl_token.span);
+        let surroundings = surroundings(item.impl_token.span).map(|lines| quote!(#[inline] fn heardof_surroundings() -> &'static str { #lines }));
         Ok(quote! {
             #item
             #checks
@@ -48,13 +48,12 @@ pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
 }
 
 /// Reads the file of the `impl` at this place. rustc tracks it and its modules anyway.
-fn list_surroundings(at: Span) -> Option<TokenStream> {
+pub(super) fn surroundings(at: Span) -> Option<String> {
     let file = std::path::absolute(at.local_file()?).ok()?;
     let found =
         surroundings::of_process(&file, at.start(), &|path| std::fs::read_to_string(path).ok())?;
 
-    let lines = Vec::from_iter(found).join("\n");
-    Some(quote!(#[inline] fn heardof_surroundings() -> &'static str { #lines }))
+    Some(Vec::from_iter(found).join("\n"))
 }
 
 /// Names the algorithms whose `init` is called. A field supplies the type arguments.

@@ -2,20 +2,28 @@
 //! registered with their native code and their text; unmarked ones are helpers that the marked ones
 //! call as `Self::name(..)`.
 
-use super::{names, problem_marker, source, with_item, with_supertraits};
+use super::{claims, names, problem_marker, source, with_item, with_supertraits};
 use heardof_syntax::Errors;
-use heardof_syntax::items::{self, Marked};
+use heardof_syntax::items::{self, Claims, Marked};
 use heardof_syntax::mentions::Owner;
 use heardof_syntax::parse::marks::{Mark, MarkKind};
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
-use syn::Path;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
+use syn::{Item, Path, parse_quote};
 
 /// The expansion.
 pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
     with_item(tokens, |item, errors| {
+        if let Item::Impl(block) = &item
+            && Claims::are(block)
+        {
+            let read = Claims::read(&args, block.clone(), errors).ok_or(Box::new(item))?;
+            return Ok(claims::expand(&read, errors));
+        }
+
+        let may_be_object = matches!(&item, Item::Impl(block) if Claims::are_absent(&args, block));
         let items::Spec { item, problems, marked, helpers } = items::spec(&args, item, errors)?;
         let registered = marked.iter().map(|m| {
             let function = &m.sig.ident;
@@ -35,8 +43,13 @@ pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
         let sources = methods.chain(helpers);
         let names =
             problems.iter().filter_map(|p| p.segments.last()).map(|s| s.ident.unraw().to_string());
-        let (generics, _, bounds) = item.generics.split_for_impl();
-        let ty = &item.self_ty;
+        let (mut generics, ty) = (item.generics.clone(), &item.self_ty);
+        if may_be_object {
+            // The unused lifetime makes rustc accept a bound that does not hold.
+            let bound = parse_quote!(for<'__any> #ty: ::heardof::__private::Process);
+            generics.make_where_clause().predicates.push(bound);
+        }
+        let (generics, _, bounds) = generics.split_for_impl();
         Ok(quote! {
             #item
             #checks

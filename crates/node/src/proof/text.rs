@@ -94,6 +94,7 @@ impl Records {
                 let (name, value) = value.split_once('=')?;
                 record.parameters.push((name.into(), value.into()));
             }
+            "inferred" => record.inferred.push(value.into()),
             "proved" => record.proved.extend(value.split(' ').map(String::from)),
             "lock-step" => record.lock_step.extend(value.split(' ').map(String::from)),
             "assumes" => record.assumptions.push(value.into()),
@@ -142,6 +143,7 @@ impl fmt::Display for Records {
             for (name, value) in &record.parameters {
                 writeln!(f, "parameter {name}={value}")?;
             }
+            record.inferred.iter().try_for_each(|each| writeln!(f, "inferred {each}"))?;
             if !record.proved.is_empty() {
                 writeln!(f, "proved {}", record.proved.join(" "))?;
             }

@@ -72,14 +72,27 @@ impl Outline {
                 | Item::Struct(_)
                 | Item::Type(_)
         );
-        self.pervasive.extend((!only_declares).then(|| extent(item).start));
+        let is_pervasive = !only_declares && !is_of_service(item);
+        self.pervasive.extend(is_pervasive.then(|| extent(item).start));
         self.ordinary.push(extent(item));
 
         if let Item::Use(import) = item {
             let is_ours = matches!(&import.tree, UseTree::Path(path) if path.ident == "heardof");
+            let is_ours = is_ours || is_of_service(item);
             self.globs.extend(globs(&import.tree, "").into_iter().filter(|_| !is_ours));
         }
     }
+}
+
+/// Whether this is an import from the crates that serve an object, or the `impl` of one of their
+/// traits. They give no method to a built-in type, and the reader checks those of the user's types.
+fn is_of_service(item: &Item) -> bool {
+    let first = match item {
+        Item::Use(syn::ItemUse { tree: UseTree::Path(path), .. }) => &path.ident,
+        Item::Impl(syn::ItemImpl { trait_: Some((path, _)), .. }) => &path.segments[0].ident,
+        _ => return false,
+    };
+    first == "heardof_log" || first == "heardof_service"
 }
 
 /// The name before each `*` of an import that follows the name `before`.

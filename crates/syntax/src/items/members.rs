@@ -147,6 +147,11 @@ pub fn is_sequential(path: &Path) -> bool {
     })
 }
 
+/// Whether an `impl` has a function of this name.
+pub fn overrides(item: &ItemImpl, method: &str) -> bool {
+    item.items.iter().any(|it| matches!(it, ImplItem::Fn(f) if f.sig.ident.unraw() == method))
+}
+
 /// Whether [`pure`](super::pure) is the function that reads this item.
 pub fn is_function_or_problem(item: &Item) -> bool {
     !matches!(item, Item::Const(_) | Item::Use(_))
