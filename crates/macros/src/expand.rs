@@ -19,6 +19,7 @@
 //! only in a crate that uses them.
 
 mod composite;
+mod claims;
 pub(crate) mod data;
 pub(crate) mod derive;
 mod members;

@@ -6,7 +6,7 @@
 //! * [`mailbox`], [`context`]: what its functions see
 //! * [`system`], [`heard_of`]: what its specification sees
 //! * [`value`], [`datum`]: typed and untyped values; [`named`]: how they are stored with names
-//! * [`spec`], [`registration`], [`ir`]: how the attributes hand it to the tools
+//! * [`spec`], [`object`], [`registration`], [`ir`]: how the attributes hand it to the tools
 
 // `ir/sample.rs` is also compiled in the tests of other crates.
 #[cfg(test)]
@@ -28,6 +28,7 @@ pub mod mailbox;
 mod map;
 pub mod named;
 pub mod native;
+pub mod object;
 mod parse;
 mod pid;
 pub mod process;
