@@ -19,6 +19,7 @@ use crate::platform::environment::{Environment, lock};
 use crate::progress::Heartbeat;
 use crate::remedies::Remedies;
 use crate::run::{Admission, Contact};
+use crate::state::fault::StateFault;
 use crate::{Config, Event, Members, OnDisk, Ordering, Start};
 use heardof_sim::platform::{Network, Random, Weather};
 use std::cell::{Cell, RefCell};
@@ -147,7 +148,11 @@ pub(super) fn address(first_port: u16, host: usize) -> SocketAddr {
 }
 
 fn note_event(event: &Event) {
-    digest::note(Effect::Event, &[], event.to_string().as_bytes());
+    let line = event.to_string();
+    let is_inquiry = || line.contains(&StateFault::AwaitsVerdict.to_string());
+    assert!(event.event != "copy_failed" || !is_inquiry(), "a false alarm: {line}");
+
+    digest::note(Effect::Event, &[], line.as_bytes());
     TRACE.get().inspect(|(now, host)| {
         println!("{:9.3} ms  host {host}: {event}", *now as f64 / MS as f64)
     });

@@ -1,5 +1,4 @@
-//! Streams the state to lagging replicas: see [`crate::server::transfer`]. Replicas of earlier versions
-//! get [snapshots](crate::server::serving).
+//! Streams the state to lagging replicas: see [`crate::server::transfer`].
 //!
 //! Receivers share a frozen state in memory. A view of a state on disk has one writer at a time,
 //! which waits for its receiver, so each receiver gets its own.
@@ -13,6 +12,7 @@ use crate::platform::network::Network;
 use crate::server::programs::Gift;
 use crate::server::transfer::{SILENT, STALL_TIMEOUT, StateSender, StateSource};
 use crate::server::{Protocol, Server};
+use crate::state::fault::StateFault;
 use heardof_net::ClientId;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -218,8 +218,15 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         };
         env.free(found.take_if(|stream| !is_continued(&stream.source)));
 
+        let is_in_doubt = matches!(gift, Gift::Present)
+            && replica.machine().standstill().is_some()
+            && !injected(Bug::DoubtfulStateCopied);
         let stream = match (found, refusal) {
             (Some(stream), _) => Stream { used_at: *now, ..stream },
+            (None, _) if is_in_doubt => {
+                let why = StateFault::AwaitsVerdict.to_string();
+                return connections.send(to, &Message::NoCopy(why.as_bytes()));
+            }
             (None, Some((message, until))) if *now < *until => {
                 return connections.out.push((to, message.clone()));
             }
