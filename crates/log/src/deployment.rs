@@ -7,6 +7,7 @@
 pub(crate) mod aborted;
 pub(crate) mod gate;
 pub(crate) mod lineage;
+pub(crate) mod overdue;
 pub(crate) mod panics;
 pub(crate) mod progress;
 pub(crate) mod stopped;

@@ -147,6 +147,25 @@ pub struct ProgramSurvey {
     pub(crate) lacks_space: bool,
 }
 
+impl ProgramSurvey {
+    pub(crate) fn reports(&self) -> impl Iterator<Item = &ProgramReport> + Clone {
+        self.peers.iter().map(|peer| &peer.report)
+    }
+
+    /// The peers that speak for the reference program of this term, or of a later one.
+    pub(crate) fn authorities(&self, term: u64) -> impl Iterator<Item = &Peer> + Clone {
+        self.peers.iter().filter(move |peer| peer.report.is_authority_since(term))
+    }
+
+    /// The peers that run the reference program. Each is an authority once it has the state.
+    pub(crate) fn heirs(
+        &self,
+        reference: Option<ProgramId>,
+    ) -> impl Iterator<Item = &ProgramReport> {
+        self.reports().filter(move |report| Some(report.status.id) == reference)
+    }
+}
+
 /// The state with which a term begins, as the earlier program has frozen it.
 #[derive(Clone)]
 pub(crate) struct Bequest {

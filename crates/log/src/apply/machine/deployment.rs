@@ -8,6 +8,7 @@ use crate::apply::entries::first_index;
 use crate::apply::executor::{Executor, Replicated};
 use crate::deployment::lineage::succession::{Decision, Succession, common_program};
 use crate::deployment::lineage::{Access, Comparison, ProgramTerm, Takeover};
+use crate::deployment::overdue::{Awaited, Overdue};
 use crate::deployment::panics::respite::Respite;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::FaultCell;
@@ -28,13 +29,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// These count in milliseconds. Commands wait so long after the start for the reports of the members.
 const SURVEY_TIMEOUT: u64 = 1000;
-/// A ready replica stays ready for so long while its requests wait for other programs.
-const OVERDUE: u64 = 2000;
 /// Differences are reported at most once in this time.
 const REPORT_INTERVAL: u64 = 10_000;
-
-/// Reads wait for a copy of the state, and not for the confirmation of an index.
-const NEXT_COPY: u64 = u64::MAX;
 
 /// What a replica has under way because of its lineage.
 pub(super) struct Dealings<S: Replicated> {
@@ -51,14 +47,13 @@ pub(super) struct Dealings<S: Replicated> {
     unsurveyed_since: Option<u64>,
     /// All that was answered before this run is before it.
     arrival: Option<Barrier>,
-    /// Since when requests wait, and for which index to be confirmed.
-    waiting: Option<(u64, u64)>,
+    overdue: Overdue,
     respite: Respite,
 
     guests: Guests<S>,
     /// The questions for answers that this authority has not reached.
     questions: BTreeMap<ClientId, (u64, Option<u64>)>,
-    /// The own question, and a reply for an index that this replica has not reached.
+    /// From which index on it has asked, and a reply for an index that this replica has not reached.
     asked: Option<u64>,
     ahead: Option<(u64, Reply)>,
     differences: u64,
@@ -88,7 +83,7 @@ impl<S: Replicated> Dealings<S> {
             survey: ProgramSurvey::default(),
             unsurveyed_since: Some(now),
             arrival: None,
-            waiting: None,
+            overdue: Overdue::default(),
             respite: Respite::default(),
             guests: Guests::new(),
             questions: BTreeMap::new(),
@@ -108,11 +103,7 @@ impl<S: Replicated> Dealings<S> {
         self.asked = None;
         self.ahead = None;
         self.unreadable = None;
-        self.waiting.take_if(|(_, cause)| *cause == NEXT_COPY);
-    }
-
-    fn authorities(&self, term: u64) -> impl Iterator<Item = &Peer> + Clone {
-        self.survey.peers.iter().filter(move |peer| peer.report.is_authority_since(term))
+        self.overdue.note_copy();
     }
 }
 
@@ -120,8 +111,7 @@ impl<S: Replicated> Machine<S> {
     pub(super) fn report(&self) -> ProgramReport {
         let Machine { lineage, dealings, .. } = self;
         // Without a member that can take the bequest, the others have to see a replayed state.
-        let mut programs = dealings.survey.peers.iter().map(|peer| peer.report.status.id);
-        let has_heir = programs.any(|id| Some(id) == lineage.reference());
+        let has_heir = dealings.survey.heirs(lineage.reference()).next().is_some();
         let rank = match lineage.rank() {
             rank if rank >= Rank::Exact => rank,
             _ if self.stored_ahead().is_some() => Rank::Exact,
@@ -144,9 +134,8 @@ impl<S: Replicated> Machine<S> {
     /// Whether a majority runs this program, and an authority can hand over to it.
     fn is_successor(&self, own: &ProgramReport) -> bool {
         let survey = &self.dealings.survey;
-        let all = survey.peers.iter().map(|peer| &peer.report).chain([own]);
-        common_program(all, survey.members) == Some(self.lineage.id)
-            && self.dealings.authorities(own.term).any(|peer| peer.report.details.is_some())
+        common_program(survey.reports().chain([own]), survey.members) == Some(self.lineage.id)
+            && survey.authorities(own.term).any(|peer| peer.report.details.is_some())
     }
 
     fn route(&self) -> Route {
@@ -166,7 +155,7 @@ impl<S: Replicated> Machine<S> {
         if lineage.is_authority() {
             let yields = matches!(dealings.bid, Bid::Proposed(it) if it.program != lineage.id);
             let is_behind =
-                dealings.authorities(term + 1).any(|it| it.report.status.id != lineage.id);
+                dealings.survey.authorities(term + 1).any(|it| it.report.status.id != lineage.id);
             let holds = yields || is_behind || dealings.unstored.is_some();
             return if holds { Route::Hold } else { Route::Log };
         }
@@ -176,7 +165,7 @@ impl<S: Replicated> Machine<S> {
             return Route::Hold;
         }
 
-        let mut authorities = dealings.authorities(term).filter(|_| term > 0);
+        let mut authorities = dealings.survey.authorities(term).filter(|_| term > 0);
         let takers = authorities.clone().filter(|peer| peer.report.details.is_some());
         let takers = Vec::from_iter(takers.map(|peer| peer.who));
         let answers = lineage.has_joined && lineage.access(self.last_command) != Access::Closed;
@@ -337,10 +326,10 @@ impl<S: Replicated> Machine<S> {
     fn review_peers(&mut self) {
         let own = self.report();
         let Machine { lineage, dealings, .. } = self;
-        let ProgramSurvey { peers, members, is_serving, has_strangers, .. } = &dealings.survey;
-        let all = peers.iter().map(|peer| &peer.report).chain([&own]);
+        let survey @ ProgramSurvey { members, is_serving, has_strangers, .. } = &dealings.survey;
+        let all = survey.reports().chain([&own]);
 
-        let has_authority = dealings.authorities(own.term).next().is_some();
+        let has_authority = survey.authorities(own.term).next().is_some();
         if has_authority && own.term > 0 || lineage.is_authority() && *is_serving {
             lineage.meet_authority();
         }
@@ -365,9 +354,8 @@ impl<S: Replicated> Machine<S> {
         }
 
         // A further heir needs the bequest if the first authority fails.
-        let mut heirs = peers.iter().filter(|it| Some(it.report.status.id) == lineage.reference());
-        if dealings.authorities(own.term).any(|peer| is_stored(&&peer.report))
-            && heirs.all(|peer| peer.report.is_authority_since(own.term))
+        if survey.authorities(own.term).any(|peer| is_stored(&&peer.report))
+            && survey.heirs(lineage.reference()).all(|heir| heir.is_authority_since(own.term))
         {
             dealings.bequest = None;
         }
@@ -384,7 +372,8 @@ impl<S: Replicated> Machine<S> {
         self.follow_lineage();
 
         let Machine { lineage, dealings, .. } = self;
-        let mut sources = Vec::from_iter(dealings.authorities(own.term).map(|peer| peer.who));
+        let mut sources =
+            Vec::from_iter(dealings.survey.authorities(own.term).map(|peer| peer.who));
         if sources.is_empty() && lineage.reference() == Some(lineage.id) {
             let gives =
                 |it: &&Peer| it.report.rank >= Rank::Predecessor && it.report.term >= own.term;
@@ -414,29 +403,29 @@ impl<S: Replicated> Machine<S> {
             return Some(Obstacle::Unreadable(why[..].into()));
         }
 
-        // The member that completes a majority is ready when its program has become the reference.
-        // It also waits for a second member with the state, because it may be stopped next.
-        let heirs = dealings.survey.peers.iter().map(|peer| &peer.report);
-        let is_alone = dealings.authorities(own.term).next().is_none()
-            && heirs.filter(|it| it.status.id == lineage.id).any(ProgramReport::has_joined);
-        let is_arriving = lineage.is_dependent() && (is_successor || !lineage.has_joined)
-            || lineage.is_authority() && is_alone && own.term > 0;
-        let is_held = own.term > 0 && *self.requests.borrow().route() == Route::Hold;
-
-        let is_ready = dealings.survey.is_ready;
-        let cause = match lineage.access(self.last_command) {
-            _ if is_held || is_arriving && !is_ready => Some(0),
-            Access::Closed if own.term > 0 => Some(NEXT_COPY),
-            _ => dealings.asked,
+        let survey = &dealings.survey;
+        let is_arriving = if lineage.is_authority() {
+            // It may be stopped next, so it waits for a second member with the state.
+            survey.authorities(own.term).next().is_none()
+                && survey.heirs(lineage.reference()).any(ProgramReport::has_joined)
+        } else {
+            // The member that completes a majority waits until its program is the reference.
+            is_successor || !lineage.has_joined
         };
-        dealings.waiting.take_if(|(_, before)| Some(*before) != cause);
-        let (since, cause) = *dealings.waiting.get_or_insert((now, cause?));
-        if now < since + OVERDUE && (is_ready || cause > 0) {
+        let is_held = *self.requests.borrow().route() == Route::Hold;
+
+        let awaited = match lineage.access(self.last_command) {
+            _ if own.term == 0 => None,
+            _ if is_held || is_arriving && !survey.is_ready => Some(Awaited::Reference),
+            Access::Closed => Some(Awaited::Copy),
+            _ => dealings.asked.map(Awaited::Confirmation),
+        };
+        if !dealings.overdue.review(awaited, survey.is_ready, now) {
             return None;
         }
 
         // A member that has yet to report this term may be freezing its state.
-        let are_current = dealings.survey.peers.iter().all(|peer| peer.report.term >= own.term);
+        let are_current = survey.reports().all(|report| report.term >= own.term);
         let is_lost = lacks_source && are_current && own.rank == Rank::Cache;
         Some(if is_lost {
             Obstacle::Unreplayable(self.lineage.gap().into())
@@ -547,8 +536,8 @@ impl<S: Replicated> Deployment for Machine<S> {
         if let Some(query @ Query::Answers { since, .. }) = &lineage.question(self.last_command)
             && dealings.asked.is_none()
         {
-            dealings.asked = since.map(|since| since + 1);
-            let authorities = dealings.authorities(lineage.term_number());
+            dealings.asked = *since;
+            let authorities = dealings.survey.authorities(lineage.term_number());
             authorities.for_each(|peer| send(Letter::Query(peer.who, query.clone())));
         }
     }

@@ -49,7 +49,7 @@ impl Succession {
         is_awaited: bool,
         now: u64,
     ) -> Decision {
-        let peers = survey.peers.iter().map(|peer| &peer.report);
+        let peers = survey.reports();
         let all = peers.clone().chain([own]);
         let is_complete = survey.peers.len() + 1 >= survey.members;
         let is_vacant = !all.clone().any(|it| it.is_authority_since(own.term));
