@@ -43,7 +43,7 @@ pub use heardof_model::{
     phase_from_u64, phase_to_u64, silent, to, to_all,
 };
 pub use heardof_model::{
-    canonical, collections, context, datum, declarations, heard_of, mailbox, object, process, roles,
+    canonical, collections, context, datum, declarations, heard_of, mailbox, named, object, process, roles,
     signatures, signatures_library, spec, system, value,
 };
 pub use machine::{Interpreted, Machine, Native};

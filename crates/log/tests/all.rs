@@ -19,6 +19,7 @@ mod limits;
 mod local;
 mod members;
 mod monitoring;
+mod objects;
 mod on_disk;
 mod operations;
 mod orderings;

@@ -45,7 +45,7 @@ impl<'de, O: Sequential<Op, A>, Op: Value, A: Value> Deserialize<'de> for Proved
         let Stored { source, now, object: Completed(object) } = Stored::deserialize(deserializer)?;
 
         if let Some(proof) = proofs::find::<Self>().filter(|it| it.object.digest() != source) {
-            proof.object.check_stored(&object, now).map_err(D::Error::custom)?;
+            proof.object.check_state(&object, now).map_err(D::Error::custom)?;
         }
         Ok(Proved { object, now, calls: PhantomData })
     }
