@@ -5,8 +5,8 @@
 //! * [`components`]: algorithms inside others
 //! * [`mailbox`], [`context`]: what its functions see
 //! * [`system`], [`heard_of`]: what its specification sees
-//! * [`value`], [`datum`]: typed and untyped values
-//! * [`spec`], [`registration`], [`ir`]: how the attributes hand it to the tools
+//! * [`value`], [`datum`]: typed and untyped values; [`named`]: how they are stored with names
+//! * [`spec`], [`object`], [`registration`], [`ir`]: how the attributes hand it to the tools
 
 // `ir/sample.rs` is also compiled in the tests of other crates.
 #[cfg(test)]
@@ -26,7 +26,9 @@ pub mod heard_of;
 pub mod ir;
 pub mod mailbox;
 mod map;
+pub mod named;
 pub mod native;
+pub mod object;
 mod parse;
 mod pid;
 pub mod process;
