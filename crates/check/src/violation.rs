@@ -3,6 +3,7 @@
 //! Example: a run in which two processes decide differently is a [`Violation`] of the
 //! [`ViolationKind::Property`] `agreement`.
 
+use heardof_core::Datum;
 use crate::counterexample::Counterexample;
 use heardof_core::Pid;
 use std::fmt;
@@ -25,6 +26,8 @@ pub struct Violation {
     pub blocked: Option<Pid>,
     /// For a vacuous specification, the assumptions that nothing satisfies.
     pub unsatisfied: Vec<String>,
+    /// The request on which a process panics after the run, if it has one.
+    pub request: Option<Datum>,
 }
 
 /// How a claim is violated. The order of the variants breaks ties in a report.
@@ -54,8 +57,8 @@ impl Violation {
         explanation: String,
         run: Counterexample,
     ) -> Violation {
-        let (loop_start, blocked, unsatisfied) = Default::default();
-        Violation { property, kind, explanation, run, loop_start, blocked, unsatisfied }
+        let (loop_start, blocked, unsatisfied, request) = Default::default();
+        Violation { property, kind, explanation, run, loop_start, blocked, unsatisfied, request }
     }
 
     /// Whether it violates the function `name`, or finds that assumption unsatisfiable.

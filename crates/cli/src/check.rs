@@ -352,6 +352,9 @@ fn check_one(
     let (mut assessment, shown, searched): (_, _, Option<Searched>) =
         result.map_err(|e| refused(entry, args, e))?;
     assessment.report.notes.extend(notes.into_iter().map(Note::Scope));
+    if machine.algorithm().is_object() {
+        requirements::restate_for_object(&mut assessment);
+    }
     let violations = &mut assessment.report.violations;
     let is_shown = Vec::from_iter(violations.iter().map(|v| shown.contains(v)));
     violations.iter_mut().for_each(|v| *v = shrunk(v));

@@ -52,8 +52,13 @@ impl<'a> Printer<'a> {
     }
 
     pub(crate) fn violation_text(&self, v: &Violation, command: &str) -> String {
-        let mut text =
-            format!("\n{} `{}`: {}\n", v.kind.word().to_uppercase(), v.property, v.explanation);
+        let explanation = match &v.run.stuck {
+            Some((_, why)) if self.entry.machine.algorithm().is_object() => {
+                format!("the object panics: {why}")
+            }
+            _ => v.explanation.clone(),
+        };
+        let mut text = format!("\n{} `{}`: {explanation}\n", v.kind.word().to_uppercase(), v.property);
         text += &self.run(&v.property, &v.run, Some(v));
         if let Some(timeline) = timeline(self.entry, v) {
             text += "  the operations of the clients:\n";
@@ -131,7 +136,7 @@ impl<'a> Printer<'a> {
         if a.is_object() {
             let mut printed = self.printed.lock().unwrap_or_else(PoisonError::into_inner);
             printed.push(Printed { name: name.into(), run: run.clone(), outline: None });
-            return text + &operations::text(run);
+            return text + &operations::text(run, violation.and_then(|it| it.request.as_ref()));
         }
         text.extend(reason.as_ref().map(brief::why));
 
@@ -282,7 +287,7 @@ pub(crate) fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Val
         out["operations"] = spans.into_iter().map(span_json).collect();
     }
     if entry.machine.algorithm().is_object() {
-        out["operations"] = operations::json(&v.run);
+        out["operations"] = operations::json(&v.run, v.request.as_ref());
     }
     out["command"] = json!(command);
     if let Some((file, at)) = entry.place(&v.property) {

@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 const MAX_COLUMNS: usize = 100;
 
 fn properties(entry: &Entry) -> Vec<LockStepOnly> {
-    LockStepOnly::all(&entry.program())
+    // Every replica of an object takes the same steps.
+    if entry.machine.algorithm().is_object() { vec![] } else { LockStepOnly::all(&entry.program()) }
 }
 
 pub(crate) fn names(entry: &Entry) -> Vec<String> {

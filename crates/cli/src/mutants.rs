@@ -146,7 +146,7 @@ fn check(entry: &Entry, args: &args::Mutants, bounds: &Bounds<'_>) -> Matrix {
         bar.set_message(format!("{}: {done} of at most {total} judgements", entry.name))
     };
     let options = MatrixOptions {
-        n: args.n.clone().unwrap_or_else(|| default_sizes(a)),
+        n: args.n.clone().filter(|_| !a.is_object()).unwrap_or_else(|| default_sizes(a)),
         only: args.only.clone(),
         // With an explicit `-n`, show the result for every size.
         every_n: args.n.is_some() || default_every_n(a),

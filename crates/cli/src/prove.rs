@@ -14,6 +14,7 @@ mod induction;
 mod infer;
 mod interim;
 pub(crate) mod judgement;
+mod object;
 pub(crate) mod output;
 mod progress;
 mod record;
@@ -562,7 +563,7 @@ fn print_report(
     seconds: f64,
 ) {
     let with = inferred.map(Inferred::summary).unwrap_or_default();
-    let witnesses = judgement.witnesses.iter().filter(|_| judgement.verdict == Verdict::Holds);
+    let witnesses = judgement.witnesses.iter().filter(|_| judgement.verdict == Verdict::Holds && !entry.machine.algorithm().is_object());
     let reservation = witness::reservation(witnesses);
     let scope = match (&args.only, judgement.verdict) {
         (Some(_), Verdict::Holds) => "; no verdict on the conditions that --only skipped",
@@ -590,7 +591,7 @@ fn print_report(
     if args.detail().for_verdict(judgement.verdict) == Detail::Brief {
         brief::print(&(output::assumptions(problem) + &notes));
         if args.only.is_none() {
-            brief::print(&output::requirements_by_status(judgement));
+            brief::print(&output::requirements_by_status(entry, judgement));
         }
         return brief::print(&format!("{heading}: {last_line}"));
     }
@@ -621,6 +622,8 @@ fn print_report(
         output::print_requirements(judgement);
         if judgement.verdict == Verdict::Holds {
             print!("{}", crate::lock_step::line(entry));
+            let algorithm = entry.machine.algorithm();
+            algorithm.is_object().then(|| print!("{}", object::coverage(algorithm)));
         }
     }
     if judgement.conditions.iter().any(|j| j.refuted.is_some() || j.hint.is_some()) {

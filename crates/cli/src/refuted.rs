@@ -499,9 +499,10 @@ fn strengthening(
     {
         let end = if stronger.ends_with('?') { "" } else { "." };
         let n = heardof_check::run::role_sizes(algorithm, entry.fixed()).contended().max(3);
+        let size = if algorithm.is_object() { String::new() } else { format!("`-n {n}` and ") };
         stronger = format!(
             "{stronger}{end} The algorithm may also be wrong in a longer run: try `check` with \
-             `-n {n}` and more `--phases`"
+             {size}more `--phases`"
         );
     }
     if matches!(condition.topic(), Some(Topic::Consecutive { .. })) {

@@ -198,9 +198,14 @@ pub fn of_object(object: &Typed) -> Option<Assumption> {
 fn numbers(typed: &Typed, subject: &str, steps: &str) -> Option<Assumption> {
     let growth = Growth::of(typed);
     let Sizes { rounds, inputs, entries } = growth.sizes();
+    let is_object = typed.source.is_object();
+    let given = |bits| match is_object {
+        true => format!("numbers in operations < 2^{bits} (a service refuses larger ones)"),
+        false => format!("inputs < 2^{bits} (also requests and parameters)"),
+    };
     let limits = [
         rounds.map(|bits| format!("{steps} < 2^{bits}")),
-        inputs.map(|bits| format!("inputs < 2^{bits} (also requests and parameters)")),
+        inputs.map(given),
         entries.map(|bits| format!("lengths < 2^{bits}")),
     ];
     let mut limits = Vec::from_iter(limits.into_iter().flatten());
@@ -214,7 +219,7 @@ fn numbers(typed: &Typed, subject: &str, steps: &str) -> Option<Assumption> {
     if limits.is_empty() && places.is_empty() {
         return None;
     }
-    limits.push(format!("n ≤ {MAX_PROCESSES}"));
+    limits.extend((!is_object || limits.is_empty()).then(|| format!("n ≤ {MAX_PROCESSES}")));
     let mut statement = format!("{subject} do not overflow, given {}", limits.join(", "));
     if !places.is_empty() {
         statement += &format!("; in {}", places.join(", "));

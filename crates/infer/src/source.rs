@@ -2,8 +2,10 @@
 //!
 //! Example: [`inserted`] turns `impl A {}` into `impl A {`, the functions, and `}`.
 
+mod claims;
 mod fields;
 
+pub use claims::as_claims;
 pub use fields::{SentField, sent_fields};
 
 use crate::histories::History;
@@ -62,7 +64,7 @@ pub fn extended(algorithm: &Algorithm, source: &str) -> Result<Algorithm, Source
 }
 
 /// The text of a file with `source` at the end of the block that names its type at `at`. The line
-/// ends and a byte-order mark stay.
+/// ends and a byte-order mark stay. If that block implements a trait, a new `#[spec]` block follows it.
 ///
 /// # Errors
 /// If the text does not parse, or has no such block.
@@ -72,7 +74,7 @@ pub fn inserted(text: &str, at: Pos, source: &str) -> Result<String, SourceError
     finder.visit_file(
         &syn::parse_file(content).map_err(|error| SourceError::Unreadable(error.to_string()))?,
     );
-    let (first, end) = finder.found.ok_or(SourceError::NoBlock(at))?;
+    let (first, end, implementor) = finder.found.ok_or(SourceError::NoBlock(at))?;
     let lines: Vec<&str> = content.split_inclusive('\n').collect();
     let (first, last) = (lines[first - 1], lines[end.line - 1]);
     let column: usize = last.chars().take(end.column).map(char::len_utf8).sum();
@@ -83,21 +85,26 @@ pub fn inserted(text: &str, at: Pos, source: &str) -> Result<String, SourceError
         if content.contains("\r\n") { "\r\n" } else { "\n" },
     );
     let added: String = source.lines().flat_map(|line| [indent, line, line_end]).collect();
-    Ok(format!("{}{line_end}{added}{indent}{after}", before.trim_end()))
+    let before = match implementor {
+        Some(ty) => format!("{before}}}{line_end}{line_end}{indent}#[spec]{line_end}{indent}impl {ty} {{"),
+        None => before.trim_end().into(),
+    };
+    Ok(format!("{before}{line_end}{added}{indent}{after}"))
 }
 
 struct BlockFinder {
     at: Pos,
-    /// The line of `impl`, and the place of the closing brace.
-    found: Option<(usize, LineColumn)>,
+    /// The line of `impl`, the place of the closing brace, and the type if it implements a trait.
+    found: Option<(usize, LineColumn, Option<String>)>,
 }
 
 impl Visit<'_> for BlockFinder {
     fn visit_item_impl(&mut self, item: &syn::ItemImpl) {
         let start = item.self_ty.span().start();
         if (start.line, start.column + 1) == (self.at.line as usize, self.at.column as usize) {
-            self.found =
-                Some((item.impl_token.span.start().line, item.brace_token.span.close().start()));
+            let implementor = item.trait_.as_ref().and_then(|_| item.self_ty.span().source_text());
+            let (line, end) = (item.impl_token.span.start().line, item.brace_token.span.close());
+            self.found = Some((line, end.start(), implementor));
         }
     }
 }
@@ -109,6 +116,7 @@ mod tests {
     #[test]
     fn the_functions_end_the_block_and_the_rest_of_the_file_stays() {
         let table = [
+            ("impl T for A {}\n", (1, 12), "impl T for A {}\n\n#[spec]\nimpl A {\n    f\n}\n"),
             ("impl A {}\n// }\n", (1, 6), "impl A {\n    f\n}\n// }\n"),
             (
                 "\u{feff}impl B {}\r\nimpl A { // é\r\n}\r\n",

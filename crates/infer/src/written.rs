@@ -31,6 +31,7 @@ pub(crate) fn properties(algorithm: &Algorithm, texts: &[&str]) -> Vec<Property>
         matches!(spec.kind, SpecKind::Property | SpecKind::Termination)
             && spec.speaks == Speaks::State
             && spec.problem.is_none()
+            && !algorithm.is_object()
     };
     let mut finder =
         Finder { wanted: algorithm.specs.iter().filter(is_wanted).collect(), found: vec![] };

@@ -86,9 +86,12 @@ impl SizeLimits {
         if is_limited { self.check(inflow, &value.to_datum()) } else { Ok(()) }
     }
 
-    /// Whether every value is allowed.
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    /// Every number below 2 to this power is allowed. `None` if every value is.
+    pub fn least_bits(&self) -> Option<u32> {
+        fn least(bits: &Taint<u32>) -> Option<u32> {
+            bits.whole.first().copied().into_iter().chain(bits.parts.values().filter_map(least)).min()
+        }
+        self.0.iter().filter_map(|limit| least(&limit.bits)).min()
     }
 
     fn add(&mut self, inflow: Inflow, whole: &Sort, part: &Sort, bits: &Taint<u32>) {

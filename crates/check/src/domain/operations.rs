@@ -4,7 +4,7 @@
 //! An object has more operations than an algorithm has requests, so too many are thinned out and
 //! not refused.
 
-use super::{Widened, samples, with_constants};
+use super::{MAX_ADDED_VALUES, Widened, samples};
 use crate::options::MOST_REQUESTS;
 use crate::text::Facts;
 use heardof_core::datum::leak_names;
@@ -16,6 +16,8 @@ use std::sync::Arc;
 
 /// The most values of a type from which the operations are selected.
 const MAX_CANDIDATES: usize = 4096;
+/// The most operations with constants in every check.
+const MAX_SPARE_VARIANTS: usize = 8;
 /// The most constants by which the time advances.
 const MAX_CONSTANT_WAITS: usize = 4;
 
@@ -24,6 +26,8 @@ pub(crate) struct Operations {
     selected: Vec<Datum>,
     /// Whether some within the bounds are left out.
     is_thinned: bool,
+    /// Whether it has added constants unasked.
+    has_constants: bool,
     /// In milliseconds, ascending. There are none for an object without `advance`.
     waits: Vec<u64>,
 }
@@ -41,18 +45,22 @@ impl Operations {
 
         let mut selected = by_turns(values(sort, bounds));
         let within_bounds = selected.len();
-        let mut variants = vec![];
-        if facts.widened == Widened::Constants {
-            let all = with_constants(selected.clone(), sort, &facts.constants, bounds);
-            variants = all[within_bounds..].to_vec();
-        }
+
+        // A limit such as ten permits is out of reach of 0 and 1, so spare room goes to constants.
+        let is_widened = facts.widened == Widened::Constants;
+        let wanted = match is_widened {
+            true => MAX_ADDED_VALUES,
+            false => room.saturating_sub(within_bounds).min(MAX_SPARE_VARIANTS),
+        };
+        let variants = facts.constants.pool(sort, bounds).variants(&selected, sort, wanted, &|_| true);
+        let has_constants = !is_widened && !variants.is_empty();
 
         selected.truncate(room - variants.len().min(room / 2));
         let is_thinned = selected.len() < within_bounds;
         selected.sort();
         selected.extend(variants);
         selected.truncate(room);
-        Some(Operations { selected, is_thinned, waits })
+        Some(Operations { selected, is_thinned, has_constants, waits })
     }
 
     /// The requests of the algorithm.
@@ -73,7 +81,8 @@ impl Operations {
         let waits = Vec::from_iter(self.waits.iter().map(u64::to_string)).join(" or ");
         let thinned = self.is_thinned.then(|| format!("only {} of them", self.selected.len()));
         let timed = (!waits.is_empty()).then(|| format!("waits of {waits} ms"));
-        thinned.into_iter().chain(timed).collect()
+        let constants = self.has_constants.then(|| "some near the constants".into());
+        thinned.into_iter().chain(constants).chain(timed).collect()
     }
 }
 

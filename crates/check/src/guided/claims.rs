@@ -24,7 +24,7 @@ pub(crate) enum Breach {
     /// The same, because it panics.
     Undefined(usize, Stuck),
     /// The process panics in the next round.
-    Panic(Pid, Stuck),
+    Panic(Pid, Stuck, Option<heardof_core::Datum>),
 }
 
 /// Functions of the specification that are due together.

@@ -55,7 +55,7 @@ pub(super) fn confirmed(system: &mut System<'_>, found: &Violated) -> Option<Run
         }
         Breach::Claim(spec) => verdict(*spec) == Ok(false),
         Breach::Undefined(spec, why) => verdict(*spec).as_ref() == Err(why),
-        Breach::Panic(_, why) => {
+        Breach::Panic(_, why, _) => {
             let mut acts = acts(system, &found.last, found.failing.as_ref()?);
             let active = set_of(active(&found.last.locals));
             Round::after(machine, last).ok()?.execute(&mut acts, &active).as_ref() == Err(why)

@@ -275,7 +275,8 @@ impl<'a> System<'a> {
             Ok(steps) => steps,
             // A limit may exclude a restart or a late message, and with it the panic.
             Err((p, why)) if is_panic(&why) && self.is_within_every_limit(at, &chosen) => {
-                let breach = Breach::Panic(p, why);
+                let request = chosen[p.index()].request.map(|k| self.locals.requests[k].clone());
+                let breach = Breach::Panic(p, why, request);
                 return Some(Step::Violates(Violated {
                     breach,
                     last: at.clone(),

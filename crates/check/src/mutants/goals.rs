@@ -34,6 +34,10 @@ fn is_small(a: &Algorithm) -> bool {
 /// first n at which a third and a half of n do not meet; and one beyond the first n with room for a
 /// fault that is not benign, as (n + f)/2 is a number for every other n only.
 pub fn default_sizes(a: &Algorithm) -> RangeInclusive<usize> {
+    if a.is_object() {
+        return 1..=1;
+    }
+
     let end = role_sizes(a, &[]).contended().max(if is_small(a) { 9 } else { 5 });
     let machine = Interpreted::new(a.clone());
     let faulty =
@@ -62,7 +66,8 @@ pub fn goal_options(a: &Algorithm, n: usize, phases: Option<usize>) -> Options {
         n: Some(n..=n),
         phases: phases.or_else(|| default_phases(a, n)),
         hurry: true,
-        goals_only: true,
+        // The invariants of an object are claims of their own.
+        goals_only: !a.is_object(),
         limit_states: LIMIT,
         ..Options::default()
     }

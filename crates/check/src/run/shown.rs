@@ -264,17 +264,19 @@ impl Violation {
     /// The violation that the guided sampler has found in `run`.
     pub(super) fn of_sample(machine: &dyn Machine, breach: Breach, run: &Run) -> Option<Violation> {
         let mut run = Violation::of_run(machine, "", run)?.run;
+        let mut request = None;
         let (property, kind, explanation) = match breach {
             Breach::Claim(spec) => broken_claim(machine, spec, None, &run),
             Breach::Undefined(spec, why) => broken_claim(machine, spec, Some(why), &run),
-            Breach::Panic(process, why) => {
+            Breach::Panic(process, why, asked) => {
+                request = asked;
                 let round = run.rounds.len();
                 let explanation = format!("{process} has no next state in round {round}: {why}");
                 run.stuck = Some((process, why));
                 ("stuck".into(), ViolationKind::Stuck, explanation)
             }
         };
-        Some(Violation::new(property, kind, explanation, run))
+        Some(Violation { request, ..Violation::new(property, kind, explanation, run) })
     }
 }
 
@@ -293,6 +295,7 @@ pub(super) fn show_found(
         }
         _ => None,
     };
+    let mut asked = None;
     let (property, kind, explanation) = match &found.what {
         Broken::Spec(spec) => {
             let panic = evaluated(stepper, *spec, (&row, next.as_deref()), &explored.firsts).err();
@@ -331,6 +334,7 @@ pub(super) fn show_found(
             // The requests of an extension contain the choices of the adversary.
             if let Some(request) = request.filter(|_| Extension::of(a).is_none()) {
                 cause += &format!(", on the request {request}");
+                asked = Some(request);
             }
             let explanation = format!(
                 "{process} has no next state in round {}: {why}{cause}",
@@ -340,7 +344,7 @@ pub(super) fn show_found(
             ("stuck".into(), ViolationKind::Stuck, explanation)
         }
     };
-    Ok(Violation::new(property, kind, explanation, run))
+    Ok(Violation { request: asked, ..Violation::new(property, kind, explanation, run) })
 }
 
 /// The name, the kind and the explanation of a claim that is false at the end of `run`, or panics.

@@ -28,6 +28,7 @@ pub(crate) fn text(
 
     let constraint = constraint(algorithm);
     let detail = |Requirement { status, kind, .. }: &Requirement| match (status, kind) {
+        (Status::Holds, _) if algorithm.is_object() => systems.steps(),
         (Status::Holds, _) if let Some(claim) = Claim::of(kind) => systems.covered(claim),
         (Status::Assumed, SpecKind::Resilience) => format!("  that is: {constraint}\n"),
         (Status::Assumed, SpecKind::Liveness { .. }) => {
@@ -93,6 +94,17 @@ struct Systems<'a> {
 }
 
 impl Systems<'_> {
+    /// The sequences behind a claim of an object, which takes one step in a phase.
+    fn steps(&self) -> String {
+        let further = self.searched.into_iter().flat_map(|searched| &searched.safety);
+        let scopes = further.filter(|scope| scope.values > 1).chain(&self.assessment.scope);
+        match scopes.map(|scope| scope.phases).max_by_key(|steps| steps.unwrap_or(usize::MAX)) {
+            Some(Some(steps)) => format!("  all sequences of up to {}\n", counted(steps, "step")),
+            Some(None) => "  all sequences of any length\n".into(),
+            None => String::new(),
+        }
+    }
+
     /// The largest system behind a claim, and the one with the longest runs if that is another.
     fn covered(&self, claim: Claim) -> String {
         let further = self.searched.filter(|_| claim == Claim::Safety).map(|it| &it.safety);

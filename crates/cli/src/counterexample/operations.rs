@@ -26,16 +26,16 @@ struct Step<'a> {
 }
 
 /// The first state and the steps. An object without `advance` takes none without an operation.
-fn steps(run: &Counterexample) -> Option<(Snapshot<'_>, Vec<Step<'_>>)> {
+/// If the run is stuck, `fatal` is the request on which it is.
+fn steps<'a>(run: &'a Counterexample, fatal: Option<&'a Datum>) -> Option<(Snapshot<'a>, Vec<Step<'a>>)> {
     let first = Snapshot::of(run.before.first()?)?;
     let mut steps = vec![];
     let mut last = first;
-    for (k, round) in run.rounds.iter().enumerate() {
-        let request = round.requests.first().and_then(Option::as_ref);
+    let rounds = run.rounds.iter().map(|round| {
+        (round.requests.first().and_then(Option::as_ref), round.after.first().and_then(Snapshot::of))
+    });
+    for (request, after) in rounds.chain(run.stuck.as_ref().map(|_| (fatal, None))) {
         let (elapsed, operation) = request.map_or((0, None), split_request);
-        let is_stuck = run.stuck.is_some() && k + 1 == run.rounds.len();
-        let after = round.after.first().and_then(Snapshot::of).filter(|_| !is_stuck);
-
         if operation.is_some() || last.time.is_some() {
             steps.push(Step {
                 before: last.object,
@@ -51,8 +51,8 @@ fn steps(run: &Counterexample) -> Option<(Snapshot<'_>, Vec<Step<'_>>)> {
 }
 
 /// A table with the first object, and what each step changes.
-pub(super) fn text(run: &Counterexample) -> String {
-    let Some((first, steps)) = steps(run) else { return String::new() };
+pub(super) fn text(run: &Counterexample, fatal: Option<&Datum>) -> String {
+    let Some((first, steps)) = steps(run, fatal) else { return String::new() };
     let shown = |time: Option<u64>| time.map(|time| time.to_string()).unwrap_or_default();
     let start = if run.inputs.is_empty() { "before" } else { "start" };
 
@@ -80,10 +80,10 @@ pub(super) fn text(run: &Counterexample) -> String {
 }
 
 /// The field `operations` of `--json`.
-pub(super) fn json(run: &Counterexample) -> Value {
+pub(super) fn json(run: &Counterexample, fatal: Option<&Datum>) -> Value {
     let text = |value: Option<&Datum>| value.map(Datum::to_string);
     let one = |Step { time, operation, answer, after, .. }| {
         json!({ "time": time, "operation": text(operation), "answer": text(answer), "object": text(after) })
     };
-    steps(run).into_iter().flat_map(|(_, steps)| steps).map(one).collect()
+    steps(run, fatal).into_iter().flat_map(|(_, steps)| steps).map(one).collect()
 }

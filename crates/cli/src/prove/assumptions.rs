@@ -22,7 +22,11 @@ pub(crate) struct Assumptions {
 impl Assumptions {
     pub(crate) fn of(entry: &Entry) -> Assumptions {
         let typed = entry.program();
-        let mut list = assumptions::of_typed(&typed);
+        // An object has neither messages nor processes.
+        let mut list = match typed.source.is_object() {
+            true => Vec::from_iter(assumptions::of_object(&typed)),
+            false => assumptions::of_typed(&typed),
+        };
 
         // The proof is for an unknown object, so the text lacks the calculations of the real one.
         let objects = entry.components().iter().filter(|inner| inner.is_object());
@@ -57,10 +61,8 @@ impl Assumptions {
 
     /// All of them on one line.
     pub(crate) fn summary(&self) -> String {
-        format!(
-            "all assumptions: {}",
-            Vec::from_iter(self.list.iter().map(without_places)).join("; ")
-        )
+        let all = Vec::from_iter(self.list.iter().map(without_places)).join("; ");
+        format!("all assumptions: {}", if all.is_empty() { "none" } else { &all })
     }
 
     /// Each assumption for a proof record. It omits the lines of numbers, which a comment moves.

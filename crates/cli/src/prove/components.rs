@@ -8,6 +8,7 @@ use crate::registry::{Entry, Registry};
 use crate::{Failure, Verdict};
 use heardof_core::describe::check_requirement_names;
 use heardof_core::ir::components::{Contract, with_contracts};
+use heardof_core::ir::objects::claims;
 use heardof_core::ir::{Algorithm, SpecKind, adversary, calls};
 use heardof_prove::condition::Problem;
 use heardof_prove::origin::Origin;
@@ -31,8 +32,7 @@ pub(crate) fn with_components<'a>(entries: &[&'a Entry]) -> Vec<&'a Entry> {
     all
 }
 
-/// The entry for the prover, if it has components, a generic object, late messages, restarts or
-/// clients.
+/// The entry for the prover, if it has components, an object, late messages, restarts or clients.
 pub(crate) fn contracted(
     registry: &Registry,
     entry: &Entry,
@@ -51,6 +51,9 @@ pub(crate) fn contracted(
         super::adversary::compare_compiled(registry, entry)?;
         return for_prover();
     }
+    if entry.machine.algorithm().is_object() {
+        return for_prover();
+    }
     if entry.components().is_empty() && !calls::needs_assertions(entry.machine.algorithm()) {
         return Ok(None);
     }
@@ -67,7 +70,9 @@ pub(crate) fn contracted(
 /// The algorithm for the prover: with its late messages and restarts, or else with the contracts of
 /// its components. Those were proved without these faults. An object also asserts its calls.
 pub(crate) fn contracts(algorithm: &Algorithm) -> Result<Algorithm, Failure> {
-    let result = if calls::needs_assertions(algorithm) {
+    let result = if algorithm.is_object() {
+        Ok(claims::with_inductive_properties(algorithm))
+    } else if calls::needs_assertions(algorithm) {
         calls::with_assertions(algorithm.clone()).and_then(|asserted| with_contracts(&asserted))
     } else {
         adversary::extended(algorithm).transpose().unwrap_or_else(|| with_contracts(algorithm))

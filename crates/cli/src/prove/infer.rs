@@ -14,7 +14,7 @@ use crate::stage::{stage, uninterrupted};
 use crate::{Failure, Verdict, args};
 use heardof_check::scope::counted;
 use heardof_core::ir::{Algorithm, SpecKind};
-use heardof_infer::source::{joined, sent_fields};
+use heardof_infer::source::{as_claims, joined, sent_fields};
 use heardof_infer::{End, Found, Settings, find};
 use heardof_prove::lower::NO_ORDER;
 use heardof_prove::prove;
@@ -53,8 +53,8 @@ enum Storage {
     PrintedOnly,
 }
 
-/// Infers invariants if the arguments ask for it, or if the algorithm has none. The search takes at
-/// most half of the `remaining` time, and leaves the rest to the proof.
+/// Infers invariants if the arguments ask for it, if the algorithm has none, or if it is an object.
+/// The search takes at most half of the `remaining` time, and leaves the rest to the proof.
 pub(crate) fn of(
     registry: &Registry,
     entry: &Entry,
@@ -63,9 +63,10 @@ pub(crate) fn of(
     remaining: Option<Duration>,
 ) -> Result<Option<Inferred>, Failure> {
     let (start, algorithm) = (now(), entry.machine.algorithm());
+    let has_invariants = algorithm.specs.iter().any(|it| matches!(it.kind, SpecKind::Invariant(_)));
     let is_default = !args.inference.no_infer
         && args.only.is_none()
-        && !algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Invariant(_)));
+        && (!has_invariants || algorithm.is_object());
     let file =
         (args.inference.write && !entry.is_component()).then(|| write::file(entry)).transpose()?;
     let is_asked = (args.inference.infer || args.inference.write) && !entry.is_component();
@@ -136,7 +137,7 @@ fn store(
     file: Option<&str>,
     found: &mut Found,
 ) -> Result<Storage, Failure> {
-    let functions = joined(&found.functions);
+    let functions = source_of(&found.algorithm, &found.functions);
     let needs_fields = !sent_fields(entry.machine.algorithm(), &functions).is_empty();
     let is_general = entry.fixed().is_empty();
     let beside = Stored::of(entry)?.filter(|it| is_general && (needs_fields || !it.is_empty()));
@@ -156,6 +157,11 @@ fn store(
             Storage::Written(file.into(), Some(Box::new(rewritten)))
         }
     })
+}
+
+/// The functions as they stand in the `#[spec]` block.
+fn source_of(algorithm: &Algorithm, functions: &[heardof_infer::Function]) -> String {
+    if algorithm.is_object() { as_claims(functions) } else { joined(functions) }
 }
 
 impl Inferred {
@@ -234,7 +240,7 @@ impl Inferred {
             }
             Storage::PrintedOnly => ", for the `#[spec]` block".into(),
         };
-        let source = joined(&self.found.functions);
+        let source = source_of(&self.found.algorithm, &self.found.functions);
         let fields = sent_fields(&self.found.algorithm, &source);
         let notes =
             fields.iter().map(|field| format!("    // In the source they need `{field}`.\n"));
@@ -302,7 +308,7 @@ impl Inferred {
             && self.violations.is_none()
             && !self.found.conjectured.is_empty()
         {
-            let (largest, source) = (self.found.left.searched, joined(&self.found.conjectured));
+            let (largest, source) = (self.found.left.searched, source_of(&self.found.algorithm, &self.found.conjectured));
             text += &format!(
                 "these invariants suffice in small systems of up to {largest} processes, but are \
                  NOT PROVED; a lemma may help:\n\n{source}\n"

@@ -69,9 +69,10 @@ pub(crate) fn assumptions(problem: &Problem) -> String {
 
 /// One line for each status, with its requirements: `proved: agreement, integrity`. It omits the
 /// reasons of failures.
-pub(crate) fn requirements_by_status(judgement: &Judgement<'_>) -> String {
+pub(crate) fn requirements_by_status(entry: &Entry, judgement: &Judgement<'_>) -> String {
+    let is_shown = |name: &str| super::object::is_shown(entry.machine.algorithm(), name);
     let mut groups: Vec<(String, Vec<&str>)> = vec![];
-    for (requirement, status) in &judgement.requirements {
+    for (requirement, status) in judgement.requirements.iter().filter(|(it, _)| is_shown(&it.name)) {
         let status = match verdict_text(judgement, requirement, status) {
             text if status.is_settled() => text,
             text => text.split(':').next().unwrap_or_default().into(),
@@ -149,7 +150,9 @@ pub(crate) fn totals(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>
     let judged = &judgement.conditions;
     let vacuous = judged.iter().filter(|j| j.is_vacuous()).count();
     let count = |wanted: Verdict| judged.iter().filter(|j| j.verdict == wanted).count();
-    let said = if judgement.verdict == Verdict::Holds {
+    let said = if judgement.verdict == Verdict::Holds && entry.machine.algorithm().is_object() {
+        "all proved, for every sequence".into()
+    } else if judgement.verdict == Verdict::Holds {
         format!("all proved, for every n{}", entry.restriction())
     } else {
         let (proved, refuted, unknown) =

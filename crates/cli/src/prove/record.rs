@@ -169,6 +169,7 @@ fn record(
 fn inferred_invariants(source: &Algorithm, judged: &Algorithm) -> Vec<String> {
     let is_inferred = |spec: &&SpecText| {
         matches!(spec.kind, SpecKind::Invariant(_)) && source.spec(&spec.name).is_none()
+            && super::object::is_shown(judged, &spec.name)
     };
     let text = |spec: &SpecText| {
         let mut function = spec.function.clone();

@@ -7,7 +7,7 @@ use super::execution::Execution;
 use super::induction::Induction;
 use super::infer::Inferred;
 use super::judgement::Judgement;
-use super::{adversary, output};
+use super::{adversary, object, output};
 use crate::Verdict;
 use crate::brief::{clipped, fitted};
 use crate::check::for_proof::Violations;
@@ -32,7 +32,7 @@ pub(crate) fn text(
         text += &clipped(&fitted(&obstacle), OBSTACLE_LINES);
         text += "\n";
     }
-    text += &output::requirements_by_status(judgement);
+    text += &output::requirements_by_status(entry, judgement);
 
     if judgement.verdict == Verdict::Holds {
         text += &crate::lock_step::line(entry);
@@ -66,7 +66,10 @@ pub(crate) fn refutation(
     runs: &Violations,
     seconds: f64,
 ) -> String {
-    let names = Vec::from_iter(runs.found().iter().map(|(run, _)| run.property.as_str()));
+    let mut names = Vec::from_iter(runs.found().iter().map(|(run, _)| run.property.as_str()));
+    if names.iter().any(|name| object::is_shown(entry.machine.algorithm(), name)) {
+        names.retain(|name| object::is_shown(entry.machine.algorithm(), name));
+    }
     fitted(&format!(
         "{}\n{}\nREFUTED: {}\nnext: repair the algorithm or its specification; --details also \
          tries the conditions\n{} conditions: 0 proved, because a run ended the proof \
@@ -80,8 +83,13 @@ pub(crate) fn refutation(
 
 /// What a complete proof covers and assumes.
 fn coverage(entry: &Entry, judgement: &Judgement<'_>) -> String {
+    let algorithm = entry.machine.algorithm();
+    if algorithm.is_object() {
+        return object::coverage(algorithm) + &judgement.assumptions.summary() + "\n";
+    }
+
     let mut text = String::from("covers: all runs of any length, with any number of processes");
-    let constraint = constraint(entry.machine.algorithm());
+    let constraint = constraint(algorithm);
     text.extend((!constraint.is_empty()).then(|| format!(" such that {constraint}")));
     text += "\n";
 

@@ -30,7 +30,10 @@ pub(super) struct Vocabulary<'a> {
 
 impl Vocabulary<'_> {
     pub(crate) fn visible_fields(&self) -> impl Iterator<Item = &Field> {
-        self.typed.source.fields.iter().filter(|field| !is_hidden(field.name))
+        // The ghost fields of an object only show its last step to the claims.
+        let source = &self.typed.source;
+        let is_last_step = |field: &Field| field.ghost && source.is_object();
+        source.fields.iter().filter(move |field| !is_hidden(field.name) && !is_last_step(field))
     }
 }
 

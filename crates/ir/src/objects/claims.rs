@@ -22,7 +22,7 @@ use crate::describe::{
 use crate::sorts::Ty;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::text::parse_functions;
-use heardof_model::ir::{Algorithm, Expr, ExprNode, Field, Pos, Sort, Speaks, SpecKind};
+use heardof_model::ir::{Algorithm, Boundary, Expr, ExprNode, Field, Function, Pos, Sort, Speaks, SpecKind, SpecText};
 use heardof_model::object::{
     Claim, Implementation, NEVER_PANICS, ONE_OBJECT, STATE, STEP, Subject,
 };
@@ -34,6 +34,8 @@ pub const NEVER: u64 = u64::MAX;
 
 /// The object as the receiver of a method with `&mut self`.
 const CHANGED: &str = r#"(ascribe ".&mut" (field p object))"#;
+/// What follows the name of a property in that of its invariant.
+const INDUCTIVE: &str = "_inductive";
 const TIME: Sort = Sort::Word("u64");
 
 /// The types of `impl Sequential<Operation, Answer> for Object`.
@@ -148,6 +150,30 @@ impl<'a> Signature<'a> {
 /// Whether this is the algorithm of an object with `advance`.
 pub fn is_timed(algorithm: &Algorithm) -> bool {
     algorithm.is_object() && matches!(algorithm.request, Sort::Struct(STEP, _))
+}
+
+/// The algorithm of an object as it is proved: each property of states is also an invariant, so that
+/// the proof of a step may assume it.
+pub fn with_inductive_properties(algorithm: &Algorithm) -> Algorithm {
+    let is_of_states = |spec: &&SpecText| {
+        spec.kind == SpecKind::Property && spec.speaks == Speaks::State && spec.name != NEVER_PANICS
+    };
+    let invariant = |property: &SpecText| {
+        let name = format!("{}{INDUCTIVE}", property.name);
+        let function = Function { name: name.clone(), ..property.function.clone() };
+        SpecText { name, kind: SpecKind::Invariant(Boundary::Phase), function, ..property.clone() }
+    };
+
+    let mut extended = algorithm.clone();
+    extended.specs.extend(algorithm.specs.iter().filter(is_of_states).map(invariant));
+    extended
+}
+
+/// Whether a function in the specification of an object only serves the translation.
+pub fn is_implicit(algorithm: &Algorithm, name: &str) -> bool {
+    let repeated = name.strip_suffix(INDUCTIVE).and_then(|name| algorithm.spec(name));
+    name == ONE_OBJECT
+        || repeated.is_some_and(|it| it.kind == SpecKind::Property && it.speaks == Speaks::State)
 }
 
 /// The algorithm whose round only stores the result of `due` as the time. `None` unless the object

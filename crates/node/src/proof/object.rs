@@ -40,20 +40,36 @@ pub struct BrokenClaim {
 pub fn check_object<O: Value, Op: Value, A: Value>(
     record: &[u8],
 ) -> Result<ProvedObject, Unproved> {
-    let algorithm = snake_case(&O::sort().to_string());
-    let unproved = |cause, command| Unproved { algorithm: algorithm.clone(), cause, command };
-    let source = claims::describe::<O, Op, A>()
-        .map_err(|error| unproved(Cause::Undescribed(error.to_string()), None))?;
+    let source = describe::<O, Op, A>()?;
+    let records = Records::parse(record).map_err(|it| unproved::<O>(Cause::Unreadable(it), None))?;
+    let record = records.get(&source.name).ok_or_else(|| unproved::<O>(Cause::NotListed, None))?;
 
-    let records = Records::parse(record).map_err(|it| unproved(Cause::Unreadable(it), None))?;
-    let record = records.get(&source.name).ok_or_else(|| unproved(Cause::NotListed, None))?;
-    ProvedObject::new(source, record).map_err(|it| unproved(it, Some(record.command.clone())))
+    let checked = record.check(&source, &Datum::Unit);
+    let proved = checked.and_then(|()| ProvedObject::new(source, record));
+    proved.map_err(|cause| unproved::<O>(cause, Some(record.command.clone())))
+}
+
+fn describe<O: Value, Op: Value, A: Value>() -> Result<Algorithm, Unproved> {
+    let source = claims::describe::<O, Op, A>();
+    source.map_err(|error| unproved::<O>(Cause::Undescribed(error.to_string()), None))
+}
+
+fn unproved<O: Value>(cause: Cause, command: Option<String>) -> Unproved {
+    Unproved { algorithm: snake_case(&O::sort().to_string()), cause, command }
 }
 
 impl ProvedObject {
-    fn new(source: Algorithm, record: &Record) -> Result<ProvedObject, Cause> {
-        record.check(&source, &Datum::Unit)?;
+    /// The object as if it were proved without inferred invariants, for experiments.
+    ///
+    /// # Errors
+    /// If the tools cannot read the object.
+    pub fn assumed<O: Value, Op: Value, A: Value>() -> Result<ProvedObject, Unproved> {
+        let source = describe::<O, Op, A>()?;
+        let record = Record::new(&source, String::new());
+        ProvedObject::new(source, &record).map_err(|cause| unproved::<O>(cause, None))
+    }
 
+    fn new(source: Algorithm, record: &Record) -> Result<ProvedObject, Cause> {
         // The digest does not cover the inferred lines, so they may be damaged.
         let proved = with_inferred(source, record).ok_or(Cause::Edited)?;
         let typed = Typed::new(&proved).map_err(|_| Cause::Edited)?;
@@ -67,13 +83,19 @@ impl ProvedObject {
         self.digest
     }
 
+    /// An operation whose numbers are all below 2 to this power passes
+    /// [`check_operation`](Self::check_operation). `None` if every operation does.
+    pub fn least_limit(&self) -> Option<u32> {
+        self.limits.least_bits()
+    }
+
     /// Succeeds if the proof covers this operation. A service must refuse any other before it
     /// enters the log.
     ///
     /// # Errors
     /// A 64-bit number with which the object calculates, and that is larger than the proof assumes.
     pub fn check_operation<Op: Value>(&self, operation: &Op) -> Result<(), TooLarge> {
-        if self.limits.is_empty() {
+        if self.least_limit().is_none() {
             return Ok(());
         }
 
@@ -90,7 +112,7 @@ impl ProvedObject {
     ///
     /// # Errors
     /// The first claim that is false.
-    pub fn check_stored<O: Value>(&self, object: &O, now: u64) -> Result<(), BrokenClaim> {
+    pub fn check_state<O: Value>(&self, object: &O, now: u64) -> Result<(), BrokenClaim> {
         let broken = self.object.broken_claim(&object.to_datum(), now);
         broken.map_or(Ok(()), |name| Err(BrokenClaim { name: name.into() }))
     }
