@@ -9,6 +9,7 @@ use crate::error::is_panic;
 use crate::footprint::{Fields, Footprint, Scope};
 use crate::hash::FastMap;
 use crate::work::{self, Meter, with_excess};
+use heardof_core::Datum;
 use heardof_core::Pid;
 use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::typed::Typed;
@@ -23,8 +24,8 @@ pub(crate) enum Breach {
     Claim(usize),
     /// The same, because it panics.
     Undefined(usize, Stuck),
-    /// The process panics in the next round.
-    Panic(Pid, Stuck, Option<heardof_core::Datum>),
+    /// The process panics in the next round, in which it has this request.
+    Panic(Pid, Stuck, Option<Datum>),
 }
 
 /// Functions of the specification that are due together.

@@ -4,7 +4,7 @@
 //! the two: for example, it serves `Timed<Lock, Op, bool>` for a lock that has `advance`.
 
 use crate::objects::Sequential;
-use heardof_macros::{Data, State};
+use heardof_macros::Data;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::SpecKind;
 use heardof_model::object::{Claim, NEVER_PANICS, ONE_OBJECT};
@@ -31,28 +31,36 @@ impl<O: Sequential<Op, A>, Op: Value, A: Value> Code<O, Op, A> {
 }
 
 /// The state of an object without `advance`.
-#[derive(State)]
-#[requests(Op)]
-pub struct Untimed<O, Op, A> {
-    object: O,
-    #[ghost]
-    operation: Option<Op>,
-    #[ghost]
-    answer: Option<A>,
+pub type Untimed<O, Op, A> = untimed::HeardofObject<O, Op, A>;
+/// The state of an object with `advance`.
+pub type Timed<O, Op, A> = timed::HeardofObject<O, Op, A>;
+
+// The comparison includes the name of the state, which is the same for both.
+mod untimed {
+    #[derive(heardof_macros::State)]
+    #[requests(Op)]
+    pub struct HeardofObject<O, Op, A> {
+        pub(super) object: O,
+        #[ghost]
+        pub(super) operation: Option<Op>,
+        #[ghost]
+        pub(super) answer: Option<A>,
+    }
 }
 
-/// The state of an object with `advance`.
-#[derive(State)]
-#[requests(HeardofStep<Op>)]
-pub struct Timed<O, Op, A> {
-    object: O,
-    time: u64,
-    #[ghost]
-    before: O,
-    #[ghost]
-    operation: Option<Op>,
-    #[ghost]
-    answer: Option<A>,
+mod timed {
+    #[derive(heardof_macros::State)]
+    #[requests(super::HeardofStep<Op>)]
+    pub struct HeardofObject<O, Op, A> {
+        pub(super) object: O,
+        pub(super) time: u64,
+        #[ghost]
+        pub(super) before: O,
+        #[ghost]
+        pub(super) operation: Option<Op>,
+        #[ghost]
+        pub(super) answer: Option<A>,
+    }
 }
 
 /// The request of an object with `advance`.
