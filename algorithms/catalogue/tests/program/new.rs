@@ -156,10 +156,9 @@ fn a_service_is_the_file_of_the_book_and_links_no_tool() {
     let directory = moved_crate("new_service", "--service");
     let source = fs::read_to_string(directory.join("src/main.rs")).expect("it was created");
     assert!(source.lines().count() <= 100, "the service has grown");
-    assert!(
-        include_str!("../../../../docs/book/src/lock-service.md").contains(&source),
-        "the book shows another service than\n{source}"
-    );
+    let page = include_str!("../../../../docs/book/src/lock-service.md").split_inclusive('\n');
+    let shown = String::from_iter(page.filter(|line| !line.starts_with("# ")));
+    assert!(shown.contains(&source), "the book shows another service than\n{source}");
 
     let tree = cargo(&directory, "tree --edges normal");
     assert!(tree.contains("heardof-service ") && !tree.contains("heardof-prove "), "{tree}");
