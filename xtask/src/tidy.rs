@@ -68,6 +68,8 @@ const AT_HOME: [(&str, &[&str], &str); 10] = [
         &[
             "crates/net/",
             "crates/cli/",
+            "crates/service/src/client",
+            "crates/service/src/http/listener.rs",
             "algorithms/catalogue/examples/",
             "examples/raft-election/src/bin/",
             "testing/campaign/src/main.rs",

@@ -9,6 +9,7 @@
 mod connections;
 mod guard;
 mod listener;
+mod memory;
 mod rejection;
 mod routes;
 

@@ -3,10 +3,10 @@
 
 use super::cluster::{Cluster, JSON, ask};
 use crate::http::Stop;
-use heardof::cli::{Registry, Verdict};
 use heardof_service::Client;
 use heardof_test_support::{deliberate_delay, wait_until};
 use serde_json::{Value, json};
+use std::process::Command;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
@@ -66,13 +66,16 @@ fn compete(client: &Client<Value, Value>, process: u64, history: &History, stop:
     }
 }
 
-fn judge(cluster: &Cluster, events: &[Value]) -> Verdict {
+/// Returns the exit code and the report. Every program with `heardof::cli!` has the command.
+fn judge(cluster: &Cluster, events: &[Value]) -> (Option<i32>, String) {
     let file = cluster.directory().join("history.jsonl");
     let lines = String::from_iter(events.iter().map(|event| format!("{event}\n")));
     std::fs::write(&file, lines).expect("it is writable");
 
-    let command = ["judge", SOURCE, file.to_str().expect("it is UTF-8")];
-    heardof::cli::execute(&Registry::new(), &command).unwrap_or_else(|failure| panic!("{failure}"))
+    let output =
+        Command::new(env!("CARGO_BIN_EXE_token")).args(["judge", SOURCE]).arg(file).output();
+    let output = output.expect("it starts");
+    (output.status.code(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into())
 }
 
 fn write_record(cluster: &Cluster, record: &str) {
@@ -157,10 +160,13 @@ fn the_history_is_linearizable_under_kills_pauses_a_new_member_and_a_rolling_cha
     assert_eq!(show.expect("the new version runs").answer, Value::Null);
 
     let mut events = history.0.into_inner().expect("no client panics");
-    assert_eq!(judge(&cluster, &events), Verdict::Holds);
+    let (code, report) = judge(&cluster, &events);
+    println!("{report}");
+    assert_eq!(code, Some(0));
 
     // The verdict depends on the answers: a token that was given out before is found.
     let last = events.iter_mut().rfind(|event| event["value"]["token"].is_u64());
     last.expect("some lock was acquired")["value"]["token"] = 1.into();
-    assert_ne!(judge(&cluster, &events), Verdict::Holds);
+    let (code, report) = judge(&cluster, &events);
+    assert!(code == Some(1) && report.contains("NOT LINEARIZABLE"), "{code:?}: {report}");
 }

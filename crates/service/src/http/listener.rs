@@ -4,6 +4,7 @@
 use super::Backend;
 use super::connections::{ConnectionId, Connections};
 use super::guard::Guard;
+use super::memory::Bodies;
 use super::routes::{Routes, Task};
 use crate::shell::{Failure, Replica};
 use heardof_net::{Certificates, Protection};
@@ -64,6 +65,8 @@ impl Listener {
             max_request_bytes,
             backend: OnceCell::new(),
             connections: RefCell::new(Connections::new(MAX_CONNECTIONS.min(files / 2))),
+            requests: RefCell::new(Bodies::new()),
+            answers: RefCell::new(Bodies::new()),
             started: Instant::now(),
         });
         Ok(Listener { socket, certificates, routes, running: watch::Sender::new(()) })
@@ -114,6 +117,7 @@ impl Listener {
         let _ = stream.set_nodelay(true);
 
         let task = tokio::task::spawn_local(async move {
+            let _place = Place(&routes, id);
             match tls {
                 None => converse(stream, id, &routes, running).await,
                 Some(tls) => {
@@ -122,9 +126,17 @@ impl Listener {
                     }
                 }
             }
-            routes.connections.borrow_mut().remove(id);
         });
         Task(task.abort_handle())
+    }
+}
+
+/// Frees the place of a connection, also if the `Deserialize` of a command panics.
+struct Place<'a>(&'a Routes, ConnectionId);
+
+impl Drop for Place<'_> {
+    fn drop(&mut self) {
+        self.0.connections.borrow_mut().remove(self.1);
     }
 }
 
@@ -138,6 +150,8 @@ async fn converse(
     let service =
         service_fn(|request| async move { Ok::<_, Infallible>(routes.answer(id, request).await) });
     let mut options = http1::Builder::new();
+    // A copy of an answer would escape the limit on unsent ones.
+    options.writev(true);
     // `Connections` has the time-outs.
     options.half_close(true).max_buf_size(MAX_HEAD_BYTES).header_read_timeout(None);
 

@@ -4,6 +4,7 @@
 use super::Backend;
 use super::connections::{ConnectionId, Connections};
 use super::guard::Guard;
+use super::memory::{Bodies, Share};
 use super::rejection::Rejection;
 use crate::wire::{COMMANDS, JSON, KEY, QUERIES, SEQUENCE};
 use heardof_log::RequestId;
@@ -32,6 +33,18 @@ impl Drop for Task {
     }
 }
 
+/// An answer, which counts until its connection has sent it.
+struct Unsent {
+    json: Vec<u8>,
+    _share: Share,
+}
+
+impl AsRef<[u8]> for Unsent {
+    fn as_ref(&self) -> &[u8] {
+        &self.json
+    }
+}
+
 /// What the connections of a listener share.
 pub(super) struct Routes {
     pub(super) guard: Guard,
@@ -39,6 +52,8 @@ pub(super) struct Routes {
     /// Empty until the replica takes part.
     pub(super) backend: OnceCell<Box<dyn Backend>>,
     pub(super) connections: RefCell<Connections<Task>>,
+    pub(super) requests: RefCell<Bodies<ConnectionId>>,
+    pub(super) answers: RefCell<Bodies<ConnectionId>>,
     pub(super) started: Instant,
 }
 
@@ -65,15 +80,15 @@ impl Routes {
             return Err(Rejection::not_executed(StatusCode::METHOD_NOT_ALLOWED, "expected GET"));
         }
 
-        let unavailable = |why: &str| (StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"));
+        let not_ready = |why: &str| (StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"));
         let (status, text) = match (head.uri.path(), self.backend.get()) {
             ("/health", _) => (StatusCode::OK, "it runs\n".into()),
             ("/metrics", Some(backend)) => (StatusCode::OK, backend.metrics().to_string()),
             (_, Some(backend)) => match backend.status().health {
                 health if health.is_ready => (StatusCode::OK, "it takes part\n".into()),
-                health => unavailable(health.waits_for().as_deref().unwrap_or("it is not ready")),
+                health => not_ready(health.waits_for().as_deref().unwrap_or("it is not ready")),
             },
-            (_, None) => unavailable(STARTING),
+            (_, None) => not_ready(STARTING),
         };
         Ok(response(status, "text/plain; version=0.0.4", text.into()))
     }
@@ -89,9 +104,8 @@ impl Routes {
         self.guard.admit(&head.headers)?;
         check_form(head, query.is_some(), &body)?;
         let id = request_id(&head.headers)?;
-        let json = self.read(body).await?;
+        let json = self.read(from, body).await?;
 
-        let unavailable = |why| Rejection::not_executed(StatusCode::SERVICE_UNAVAILABLE, why);
         let backend = self.backend.get().ok_or_else(|| unavailable(STARTING))?;
         if !self.connections.borrow_mut().begin_request(from) {
             return Err(unavailable("the replica has as many open requests as it can"));
@@ -101,12 +115,18 @@ impl Routes {
             Some(name) => backend.query(name, if json.is_empty() { b"null" } else { &json }),
             None => backend.command(id.as_ref(), &json),
         };
+        // The log has its own limit on the commands that wait.
+        drop(json);
         let answer = async { answer?.await }.await;
         self.connections.borrow_mut().end_request(from, self.started.elapsed());
-        Ok(response(StatusCode::OK, JSON, answer?))
+
+        let json = answer?;
+        let close = |other| self.connections.borrow_mut().remove(other);
+        let share = self.answers.borrow_mut().displace(from, json.len(), close);
+        Ok(response(StatusCode::OK, JSON, Bytes::from_owner(Unsent { json, _share: share })))
     }
 
-    async fn read(&self, body: Incoming) -> Result<Bytes, Rejection> {
+    async fn read(&self, from: ConnectionId, body: Incoming) -> Result<Bytes, Rejection> {
         let limit = self.max_request_bytes;
         let too_large = || {
             let why = format!("expected a body of at most {limit} bytes");
@@ -115,6 +135,11 @@ impl Routes {
         if body.size_hint().lower() > limit as u64 {
             return Err(too_large());
         }
+
+        // A body without a length may reach the limit.
+        let bytes = body.size_hint().exact().map_or(limit, |bytes| bytes as usize);
+        let share = self.requests.borrow_mut().admit(from, bytes);
+        let _share = share.ok_or_else(|| unavailable("too many large requests are under way"))?;
 
         match timeout(BODY_TIMEOUT, Limited::new(body, limit).collect()).await {
             Ok(Ok(body)) => Ok(body.to_bytes()),
@@ -168,6 +193,10 @@ fn request_id(headers: &HeaderMap) -> Result<Option<RequestId>, Rejection> {
     }
 }
 
+fn unavailable(why: &str) -> Rejection {
+    Rejection::not_executed(StatusCode::SERVICE_UNAVAILABLE, why)
+}
+
 fn bad_request(why: &str) -> Rejection {
     Rejection::not_executed(StatusCode::BAD_REQUEST, why)
 }
@@ -177,7 +206,7 @@ fn rejected(rejection: &Rejection, allowed: &'static str) -> Response {
     let mut json = serde_json::to_vec(&rejection.problem).expect("it has only strings");
     json.push(b'\n');
 
-    let mut response = response(rejection.status, JSON, json);
+    let mut response = response(rejection.status, JSON, json.into());
     let (name, value) = match rejection.status {
         StatusCode::UNAUTHORIZED => (header::WWW_AUTHENTICATE, "Bearer"),
         StatusCode::METHOD_NOT_ALLOWED => (header::ALLOW, allowed),
@@ -187,7 +216,7 @@ fn rejected(rejection: &Rejection, allowed: &'static str) -> Response {
     response
 }
 
-fn response(status: StatusCode, content_type: &'static str, body: Vec<u8>) -> Response {
+fn response(status: StatusCode, content_type: &'static str, body: Bytes) -> Response {
     let mut response = Response::new(body.into());
     *response.status_mut() = status;
 
