@@ -83,7 +83,7 @@ impl System {
             let (program, arguments) = if self == System::Etcd {
                 let all = list(peers, |(id, peer)| format!("r{id}=http://{peer}"));
                 let arguments = format!(
-                    "--name r{id} --initial-cluster {all} --log-level error --listen-peer-urls \
+                    "--name r{id} --initial-cluster {all} --logger zap --log-level error --listen-peer-urls \
                      http://{peer} --initial-advertise-peer-urls http://{peer} --listen-client-urls \
                      http://{http} --advertise-client-urls http://{http} --data-dir"
                 );

@@ -165,8 +165,10 @@ fn the_history_is_linearizable_under_kills_pauses_a_new_member_and_a_rolling_cha
     assert_eq!(code, Some(0));
 
     // The verdict depends on the answers: a token that was given out before is found.
-    let last = events.iter_mut().rfind(|event| event["value"]["token"].is_u64());
-    last.expect("some lock was acquired")["value"]["token"] = 1.into();
+    let is_later = |event: &Value| event["type"] == "ok" && event["value"]["token"] == 5;
+    let later = events.iter().position(is_later).expect("five locks were acquired");
+    events.truncate(later + 1);
+    events[later]["value"]["token"] = 1.into();
     let (code, report) = judge(&cluster, &events);
     assert!(code == Some(1) && report.contains("NOT LINEARIZABLE"), "{code:?}: {report}");
 }
