@@ -155,6 +155,8 @@ pub trait Part: Sized {
     fn decode_from(input: &mut &[u8]) -> Result<Self, DecodeError>;
     /// `Value::heardof_shorten`
     fn shorten_to(&mut self, count: usize);
+    /// Empties a `Vec`, and returns false for any other value.
+    fn empty_list(&mut self) -> bool;
     /// `Value::is_there`
     fn there(&self) -> bool;
     /// `Value::heardof_sequence`
@@ -214,6 +216,13 @@ impl<T: Value> Part for T {
     }
     fn shorten_to(&mut self, count: usize) {
         self.heardof_shorten(count);
+    }
+    fn empty_list(&mut self) -> bool {
+        let is_list = self.heardof_sequence().is_some();
+        if is_list {
+            self.heardof_shorten(0);
+        }
+        is_list
     }
     fn there(&self) -> bool {
         self.is_there()

@@ -18,10 +18,11 @@
 //! between. Functions that only the tools call are `#[inline]`, so that rustc generates their code
 //! only in a crate that uses them.
 
-mod composite;
 mod claims;
+mod composite;
 pub(crate) mod data;
 pub(crate) mod derive;
+mod ghost_copies;
 mod members;
 mod module;
 mod names;

@@ -43,6 +43,12 @@ pub trait Component<P: Process>: 'static {
     }
     /// Updates the other fields of `P` after each round of the component.
     fn update(_p: &mut P, _ctx: &Context<P::Parameters, P::Request>) {}
+    /// For services: `update`, but without pushing a copy of a field onto a ghost field. `#[round]`
+    /// writes it.
+    #[inline]
+    fn heardof_update_without_copies(p: &mut P, ctx: &Context<P::Parameters, P::Request>) {
+        Self::update(p, ctx);
+    }
 }
 
 /// As [`Component`], with one instance for each key. [`CopiesOf`] runs all in the same messages.

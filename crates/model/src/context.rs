@@ -28,6 +28,7 @@ pub struct Context<Q = (), C = ()> {
     choices: Cell<u8>,
     /// The most Byzantine processes, up to `u16::MAX`; `None` if the fault model is not given.
     byzantine: Option<u16>,
+    has_inert_ghosts: bool,
     /// What decides the choices instead of the coin's seed.
     tape: Option<Arc<Tape>>,
 }
@@ -110,6 +111,7 @@ impl<Q, C> Context<Q, C> {
             drawn,
             choices,
             byzantine: None,
+            has_inert_ghosts: false,
             tape: None,
         }
     }
@@ -141,6 +143,14 @@ impl<Q, C> Context<Q, C> {
         (self.request, self.coin) = (None, coin);
         self.drawn.set(false);
         self.choices.set(0);
+    }
+    /// For services: nothing depends on any ghost field, so a round need not fill them.
+    pub fn note_inert_ghosts(&mut self) {
+        self.has_inert_ghosts = true;
+    }
+    #[inline]
+    pub(crate) fn has_inert_ghosts(&self) -> bool {
+        self.has_inert_ghosts
     }
     /// For tools: sets the application's request.
     pub fn ask(&mut self, request: Option<C>) {
@@ -265,6 +275,8 @@ impl<Q, C> Context<Q, C> {
     }
     fn converted<R, D>(&self, parameters: R, request: Option<D>) -> Context<R, D> {
         Context {
+            // The ghost fields of a component are ordinary state in the outer algorithm.
+            has_inert_ghosts: false,
             id: self.id,
             n: self.n,
             round: self.round,

@@ -45,6 +45,10 @@ pub trait State: Value {
     /// [`Value::heardof_shorten`] for a ghost field.
     #[doc(hidden)]
     fn heardof_shorten_ghost(&mut self, _field: &str, _count: usize) {}
+    /// Empties the field if it is a ghost field and a `Vec`, and returns whether it is one.
+    fn heardof_empty_ghost(&mut self, _field: &str) -> bool {
+        false
+    }
     /// The first output of a compiled algorithm that is a `Vec`.
     #[doc(hidden)]
     fn heardof_stream(&self) -> Option<&dyn Sequence> {

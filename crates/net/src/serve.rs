@@ -46,6 +46,9 @@ pub trait Service<P: Process>: App<P> {
         Extensions::default()
     }
 
+    /// Called once, before the node recovers its instances.
+    fn before_recovery(&mut self, _node: &mut Node<P>) {}
+
     /// Called once, before the node starts.
     fn begin(&mut self, _node: &mut Node<P>) {}
 
@@ -622,6 +625,7 @@ impl<'a> Setup<'a> {
             node.pack_bodies(crate::sha256);
         }
 
+        service.before_recovery(&mut node);
         for (instance, entry) in entries.into_iter().flatten() {
             node.recover(instance, &entry, service).map_err(NetError::Recover)?;
         }

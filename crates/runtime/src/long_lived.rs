@@ -314,9 +314,18 @@ impl<P: Process> App<P> for Driver<P> {
 impl<P: Process> Work<P> for Driver<P> {
     type Job = Job<P>;
 
+    fn before_recovery(&mut self, node: &mut Node<P>) {
+        // `begin` reports an object that cannot be served.
+        if let Some(Initial { typed, parameters, keeps_ghosts: false, .. }) = &self.initial
+            && let Ok(object) = served_object(typed, P::faults(parameters))
+        {
+            node.bound_ghosts(Ghosts::of(typed, object.as_deref()));
+        }
+    }
+
     fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error> {
         let Some(initial) = self.initial.take() else { return Ok(()) };
-        let Initial { typed, parameters, input, barrier, keeps_ghosts } = initial;
+        let Initial { typed, parameters, input, barrier, .. } = initial;
         node.guard_stream(agreed_stream(&typed));
         if !typed
             .source
@@ -342,10 +351,6 @@ impl<P: Process> Work<P> for Driver<P> {
         } else {
             node.handle_propose(0, INSTANCE, parameters, input, &mut NoApp)
                 .map_err(|error| Error::Failed(error.to_string()))?;
-        }
-
-        if !keeps_ghosts {
-            node.bound_ghosts(Ghosts::of(&typed, object.as_deref()));
         }
 
         let Some(object) = object else { return Ok(()) };

@@ -31,6 +31,7 @@ const STRANDED: u64 = 5_000_000_000;
 /// The part that depends on the mode.
 pub(crate) trait Work<P: Process>: App<P> {
     type Job;
+    fn before_recovery(&mut self, _node: &mut Node<P>) {}
     /// Called once, after recovery.
     fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error>;
     fn accept(&mut self, job: Self::Job, node: &mut Node<P>, now: u64);
@@ -229,6 +230,10 @@ impl<P: Process, W: Work<P>> App<P> for Worker<W, W::Job> {
 impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
     fn extensions(&mut self) -> Extensions {
         std::mem::take(&mut self.extensions)
+    }
+
+    fn before_recovery(&mut self, node: &mut Node<P>) {
+        self.work.before_recovery(node);
     }
 
     fn begin(&mut self, node: &mut Node<P>) {

@@ -9,6 +9,7 @@ mod calls;
 mod carry_over;
 mod decisions;
 mod founding;
+mod ghosts;
 mod instances;
 mod ledger;
 mod log;

@@ -67,7 +67,12 @@ pub(super) fn text(run: &Counterexample) -> String {
             Some(after) => changes(before, after).join(", "),
         };
         let operation = operation.map_or("timer".into(), Datum::to_string);
-        rows.push([shown(time), operation, answer.map(Datum::to_string).unwrap_or_default(), change]);
+        rows.push([
+            shown(time),
+            operation,
+            answer.map(Datum::to_string).unwrap_or_default(),
+            change,
+        ]);
     }
 
     let [times, operations, answers] =
@@ -82,8 +87,6 @@ pub(super) fn text(run: &Counterexample) -> String {
 /// The field `operations` of `--json`.
 pub(super) fn json(run: &Counterexample) -> Value {
     let text = |value: Option<&Datum>| value.map(Datum::to_string);
-    let one = |Step { time, operation, answer, after, .. }| {
-        json!({ "time": time, "operation": text(operation), "answer": text(answer), "object": text(after) })
-    };
+    let one = |Step { time, operation, answer, after, .. }| json!({ "time": time, "operation": text(operation), "answer": text(answer), "object": text(after) });
     steps(run).into_iter().flat_map(|(_, steps)| steps).map(one).collect()
 }

@@ -2,7 +2,7 @@
 //! the text shows that no node ever has to wait in this round without limit. Without the attribute
 //! it is true, which costs memory and changes nothing else.
 
-use super::{names, source, with_item};
+use super::{ghost_copies, names, source, with_item};
 use heardof_syntax::items;
 use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
@@ -17,7 +17,9 @@ pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
         let checks = names::checks(Owner::Impl(&item), &functions, errors);
         let source = source(&functions, errors);
         if errors.is_empty() {
+            let without_copies = ghost_copies::update_without(&item);
             names::reserve_provided(&mut item, provided_ready(&path));
+            item.items.extend(without_copies);
         }
         if errors.is_empty() && !may_block {
             item.items.push(parse_quote!(

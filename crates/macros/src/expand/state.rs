@@ -37,6 +37,10 @@ pub(crate) fn expand(tokens: TokenStream) -> TokenStream {
         let shorten = part(ty, "shorten_to");
         quote!(if _field == #name { #shorten(&mut self.#ident, _count) })
     });
+    let lists = fields.iter().filter(|f| f.ghost).map(|StateField { name, ident, ty, .. }| {
+        let empty = part(ty, "empty_list");
+        quote!(_field == #name && #empty(&mut self.#ident))
+    });
     let fields = fields.iter().map(|StateField { name, ty, output, ghost, .. }| {
         let sort = part(ty, "its_sort");
         quote!(::heardof::__private::Field { name: #name, sort: #sort(), output: #output, ghost: #ghost })
@@ -63,6 +67,8 @@ pub(crate) fn expand(tokens: TokenStream) -> TokenStream {
             }
             #[inline]
             fn heardof_shorten_ghost(&mut self, _field: &str, _count: usize) { #(#ghosts)* }
+            #[inline]
+            fn heardof_empty_ghost(&mut self, _field: &str) -> bool { false #(|| #lists)* }
             fn heardof_stream(&self) -> ::heardof::__private::std::option::Option<&dyn ::heardof::__private::Sequence> {
                 ::heardof::__private::std::option::Option::None #(#sequences)*
             }

@@ -107,7 +107,11 @@ impl<P: Process, C: Component<P>, R: Round<C::Algorithm>> Round<P> for Embedded<
             R::update(C::state_mut(p).insert(state), mailbox, inner);
         });
 
-        C::update(p, ctx);
+        if ctx.has_inert_ghosts() {
+            C::heardof_update_without_copies(p, ctx);
+        } else {
+            C::update(p, ctx);
+        }
     }
 
     fn ready(p: &P, mailbox: &Mailbox<R::Message>, ctx: &ContextOf<P>) -> Progress {

@@ -180,6 +180,9 @@ pub fn run_long_lived<P: Specified>(
         }
         Some(path) => Some(TraceFile::append(path)?),
     };
+    if let Some(typed) = typed.as_ref().filter(|_| options.trace.is_none()) {
+        node.bound_ghosts(Ghosts::of(typed, object.as_deref()));
+    }
     if !is_restart {
         node.handle_propose(0, INSTANCE, parameters, input, &mut NoApp)
             .map_err(NetError::Propose)?;
@@ -188,9 +191,6 @@ pub fn run_long_lived<P: Specified>(
         node.recover(key, &entry, &mut NoApp).map_err(NetError::Recover)?;
     }
     node.extend_history_from_stream();
-    if let Some(typed) = typed.as_ref().filter(|_| options.trace.is_none()) {
-        node.bound_ghosts(Ghosts::of(typed, object.as_deref()));
-    }
     if let Some(object) = object {
         node.serve_object(object, &members, crate::random_seed()).map_err(unserved)?;
     }

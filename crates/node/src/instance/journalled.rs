@@ -104,6 +104,7 @@ impl<P: Process> Instance<P> {
 
     /// Makes the context that of a round that may have been entered before the crash.
     pub(crate) fn resume_checkpoint(&mut self, turn: &mut Turn<'_, P>, init_drew_coin: bool) {
+        self.shorten_ghosts(&turn.shared.values.ghosts);
         self.ctx.enter(
             self.round as usize,
             self.ctx.phase(),
@@ -193,6 +194,7 @@ impl<P: Process> Instance<P> {
         {
             return Err(INCONSISTENT);
         }
+        self.shorten_ghosts(&turn.shared.values.ghosts);
         self.skip_to(self.round + 1);
         self.advance_context(turn);
         Ok(())

@@ -388,7 +388,7 @@ impl<P: Process> Instance<P> {
 
     #[inline]
     pub(crate) fn shorten_ghosts(&mut self, ghosts: &Ghosts) {
-        ghosts.shorten(&mut self.state);
+        ghosts.shorten(&mut self.state, &mut self.ctx);
     }
 
     /// Replaces the request.

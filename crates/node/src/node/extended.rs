@@ -168,12 +168,9 @@ impl<P: Process> Node<P> {
         Ok(())
     }
 
-    /// Bounds the [ghost fields](Ghosts) of a long-lived instance, now and after each phase. Call it
-    /// once the instance is proposed or recovered, unless it is recorded.
+    /// Bounds the [ghost fields](Ghosts) of a long-lived instance, after each phase and while its
+    /// journal is replayed. Call it before the recovery, unless the instance is recorded.
     pub fn bound_ghosts(&mut self, ghosts: Ghosts) {
-        if let Some(place) = self.long_lived_place() {
-            self.instances.get_mut(place).shorten_ghosts(&ghosts);
-        }
         self.shared.values.ghosts = ghosts;
     }
 
