@@ -16,7 +16,7 @@ pub use crate::secret::is_equal;
 #[cfg(feature = "canaries")]
 pub use crate::{
     injected_bug::{Bug, inject},
-    simulation::{Kind, ORDERINGS, digest_of, run_deployment, run_ordered},
+    simulation::{Kind, ORDERINGS, digest_of, run_deployment, run_ordered, run_timers},
 };
 pub use heardof_algorithms_log::PROOFS;
 

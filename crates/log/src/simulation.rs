@@ -81,7 +81,7 @@ pub mod testing;
 mod tests;
 #[cfg(test)]
 mod thrift;
-#[cfg(test)]
+#[cfg(any(test, feature = "canaries"))]
 mod timers;
 mod true_time;
 mod upgrade;
@@ -94,6 +94,7 @@ pub use {
     digest::digest_of,
     heardof_sim::platform::Kind,
     orderings::{ORDERINGS, run_ordered},
+    timers::run_timers,
 };
 
 use heardof_sim::platform::MS;

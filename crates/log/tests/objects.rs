@@ -98,7 +98,7 @@ fn acquire<O: Sequential<Op, bool>>(
 #[test]
 fn a_missing_or_stale_record_is_refused() {
     for (record, cause) in
-        [(vec![], UnprovedCause::NoRecord), (record::<second::Leases>(), UnprovedCause::Edited)]
+        [(vec![], UnprovedCause::NotListed), (record::<second::Leases>(), UnprovedCause::Edited)]
     {
         let error = State::<first::Leases>::new(&record).unwrap_err();
         assert!(matches!(&error, ObjectError::Unproved(why) if why.cause == cause), "{error}");

@@ -7,6 +7,7 @@
 //! log-canaries digests 0 1000  the digest of each of these seeds, to compare before and after a refactoring
 //! log-canaries bug Twice 2000  only this bug
 //! log-canaries deployments 0 3000   new programs and rollbacks; `deployment 17` traces one
+//! log-canaries timers 0 1000   a state with timers; `timer 17` traces one
 //! ```
 //!
 //! `campaign`, `digests` and `trace` take an ordering: `slots` (the default), `raft`, `stable_log`,
@@ -17,7 +18,8 @@ mod seeds;
 
 use heardof_canaries::known::Subject;
 use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
-use heardof_log::internal::{Bug, Kind, ORDERINGS, digest_of, inject, run_deployment, run_ordered};
+use heardof_log::internal::{Bug, Kind, ORDERINGS, digest_of, inject};
+use heardof_log::internal::{run_deployment, run_ordered, run_timers};
 use heardof_node::injected_bug as node;
 use std::fmt;
 use std::panic::{catch_unwind, set_hook};
@@ -25,8 +27,8 @@ use std::process::ExitCode;
 
 const USAGE: &str = "usage: log-canaries [SEEDS] | bug NAME SEEDS | campaign FIRST COUNT [ORDERING] \
                      [KIND] | digests FIRST COUNT [ORDERING] [KIND] | trace SEED [ORDERING] \
-                     [KIND] | deployments FIRST COUNT | deployment SEED, \
-                     for example: log-canaries campaign 0 20000 raft faults";
+                     [KIND] | deployments FIRST COUNT | deployment SEED | timers FIRST COUNT | \
+                     timer SEED, for example: log-canaries campaign 0 20000 raft faults";
 
 /// The bugs that only a log with segments can have.
 const OF_SEGMENTS: [Bug; 7] = [
@@ -150,6 +152,11 @@ fn execute(words: &[&str]) -> Option<bool> {
         return Some(true);
     }
 
+    if let ["timer", seed] = words {
+        run_timers(seed.parse().ok()?, true);
+        return Some(true);
+    }
+
     if let ["digests", first, count] = words {
         return Some(print_digests(ordering, &kinds, first.parse().ok()?, count.parse().ok()?));
     }
@@ -170,6 +177,10 @@ fn execute(words: &[&str]) -> Option<bool> {
         [DEPLOYMENTS, first, count] => {
             let run = |seed| run_deployment(seed, false);
             seeds::all_pass(DEPLOYMENTS, &run, first.parse().ok()?, count.parse().ok()?)
+        }
+        ["timers", first, count] => {
+            let run = |seed| run_timers(seed, false);
+            seeds::all_pass("timers", &run, first.parse().ok()?, count.parse().ok()?)
         }
         _ => return None,
     })

@@ -27,7 +27,7 @@ const CERTIFICATES: (&str, &str) = (WORKSPACE, "-p heardof-certify --example cor
 
 /// Name, program, arguments, and the number of seeds in a batch. In the arguments, `FIRST` stands
 /// for the first seed of a batch, and `COUNT` for that number.
-const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 23] = [
+const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 24] = [
     ("verdicts", TOOLS, "--seed FIRST --cases COUNT", 100),
     ("verdicts, ordinary Rust", TOOLS, "--ordinary --seed FIRST --cases COUNT", 50),
     ("verdicts, loops and sums", TOOLS, "--loops --seed FIRST --cases COUNT", 16),
@@ -46,6 +46,7 @@ const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 23] = [
     ("log with raft", LOG, "campaign FIRST COUNT raft", 200),
     ("log with failing algorithms", LOG, "campaign FIRST COUNT failing", 200),
     ("log with new programs", LOG, "deployments FIRST COUNT", 200),
+    ("log with timers", LOG, "timers FIRST COUNT", 200),
     ("runtime simulation", RUNTIME, "campaign FIRST COUNT", 200),
     ("runtime with a faulty member", RUNTIME, "campaign FIRST COUNT byzantine", 200),
     ("runtime with calls", RUNTIME, "campaign FIRST COUNT calls", 200),

@@ -52,7 +52,8 @@ impl Operations {
             true => MAX_ADDED_VALUES,
             false => room.saturating_sub(within_bounds).min(MAX_SPARE_VARIANTS),
         };
-        let variants = facts.constants.pool(sort, bounds).variants(&selected, sort, wanted, &|_| true);
+        let variants =
+            facts.constants.pool(sort, bounds).variants(&selected, sort, wanted, &|_| true);
         let has_constants = !is_widened && !variants.is_empty();
 
         selected.truncate(room - variants.len().min(room / 2));

@@ -22,7 +22,9 @@ use crate::describe::{
 use crate::sorts::Ty;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::text::parse_functions;
-use heardof_model::ir::{Algorithm, Boundary, Expr, ExprNode, Field, Function, Pos, Sort, Speaks, SpecKind, SpecText};
+use heardof_model::ir::{
+    Algorithm, Boundary, Expr, ExprNode, Field, Function, Pos, Sort, Speaks, SpecKind, SpecText,
+};
 use heardof_model::object::{
     Claim, Implementation, NEVER_PANICS, ONE_OBJECT, STATE, STEP, Subject,
 };

@@ -426,3 +426,32 @@ fn a_comparison_that_reopens_nothing_fails() {
         assert_eq!(cause(result), Err(Cause::NothingExercised));
     }
 }
+
+#[test]
+fn a_timer_step_is_tested_like_a_command() {
+    #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+    struct Lottery {
+        draw_at: Option<std::time::Duration>,
+        winner: u64,
+    }
+
+    impl State for Lottery {
+        type Command = ();
+        type Answer = ();
+
+        fn apply(&mut self, (): (), entry: &Entry) {
+            self.draw_at = Some(entry.time);
+        }
+
+        fn due(&self) -> Option<std::time::Duration> {
+            self.draw_at
+        }
+
+        fn on_timer(&mut self, _: &Entry) {
+            (self.draw_at, self.winner) = (None, random_number());
+        }
+    }
+
+    let failure = Kit::state(Lottery::default).commands([()]).run().unwrap_err();
+    assert_eq!(failure.cause, Cause::NonDeterministic);
+}
