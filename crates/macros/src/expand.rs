@@ -22,6 +22,7 @@ mod claims;
 mod composite;
 pub(crate) mod data;
 pub(crate) mod derive;
+mod ghost_copies;
 mod members;
 mod module;
 mod names;
