@@ -153,7 +153,8 @@ pub(crate) fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdi
     let refused =
         if demands_all && verdict != Verdict::Holds { "; the proof is NOT COMPLETE" } else { "" };
     let confirmed = Confirmation::summary_of(coverage.iter().map(|one| &one.confirmation));
-    let reservation = witness::reservation(coverage.iter().flat_map(|one| &one.witnesses));
+    let of_protocols = coverage.iter().filter(|one| !one.entry.machine.algorithm().is_object());
+    let reservation = witness::reservation(of_protocols.flat_map(|one| &one.witnesses));
     let (total, accepted) = (texts.len(), texts.len() - rejected.len());
     println!(
         "{total} certificates: {accepted} accepted{restriction}, {} rejected{lacking}{refused}\

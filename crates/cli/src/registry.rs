@@ -7,12 +7,12 @@ pub(crate) use entry::Place;
 pub(crate) use entry::{outermost, parts, quoted, split_component};
 
 use crate::Failure;
-use heardof_core::describe::DescribeError;
 use heardof_core::declarations::Declarations;
-use heardof_core::ir::objects::{self, claims::Signature};
+use heardof_core::describe::DescribeError;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::objects::{self, claims::Signature};
 use heardof_core::value::digest_bytes;
-use heardof_core::{Described, Machine, Native, Value};
+use heardof_core::{Described, Machine, Native, Sort, Value};
 use heardof_drivers::text::{Lazy, Text};
 use heardof_drivers::typed::{Benched, Of};
 use heardof_reader::File;
@@ -145,9 +145,11 @@ impl Registry {
             if declarations.objects.get(name).is_some_and(|it| it.has_advance) {
                 self.errors.push(DescribeError::Clock { object: name.into() });
             } else if declarations.claims.contains_key(name) {
-                match signature.describe(&declarations) {
+                match signature.describe(&of_object(signature, &declarations)) {
                     Ok(object) => {
-                        let is_new = |entry: &Entry| entry.name != object.name || *entry.machine.algorithm() != object;
+                        let is_new = |entry: &Entry| {
+                            entry.name != object.name || *entry.machine.algorithm() != object
+                        };
                         if self.entries.iter().all(is_new) {
                             self.entries.push(Entry::interpreted(&object));
                         }
@@ -372,6 +374,20 @@ impl Registry {
         };
         Err(Failure::usage(format!("unknown algorithm `{name}`: {hint}")))
     }
+}
+
+/// The declarations without the methods of the algorithm's own types, which may include an `apply`.
+fn of_object(signature: Signature<'_>, declarations: &Declarations) -> Declarations {
+    let Signature { object, operation, answer } = signature;
+    let occurs = |owner: &str| {
+        let is_it =
+            |sort: &Sort| matches!(sort, Sort::Struct(it, _) | Sort::Enum(it, _) if *it == owner);
+        [object, operation, answer].iter().any(|sort| sort.any(&is_it))
+    };
+
+    let mut own = declarations.clone();
+    own.members.retain(|(owner, _), _| occurs(owner));
+    own
 }
 
 /// The entries without the objects that others among them replicate.

@@ -18,7 +18,7 @@ use crate::attempt::Prover;
 use crate::budget::Budget;
 use crate::naming::Function;
 use crate::pass::{DESIGN, PROGRAM, Scope, TRIPLES, TYPES};
-use crate::refine::{DEFINEDNESS, glance, refine};
+use crate::refine::{DEFINEDNESS, glance, needs_nothing, refine};
 use crate::scale::Scale;
 use crate::source::{extended, joined};
 use crate::stages;
@@ -48,6 +48,11 @@ pub(crate) fn search(
         Ok(system) => system,
         Err(reason) => return Ok(Found::nothing(algorithm, End::Unsupported(reason))),
     };
+    // Every object comes here, also one whose claims are complete.
+    if algorithm.is_object() && needs_nothing(algorithm, &system, settings, budget)? {
+        return Ok(Found::nothing(algorithm, End::Complete));
+    }
+
     let is_design = system.suggests_design() || algorithm.parameters.has_roles();
     let scales = scales(algorithm, &system);
 

@@ -92,6 +92,18 @@ pub(crate) fn refine(
     finish(refiner, first)
 }
 
+/// Whether the written specification is proved as it is.
+pub(crate) fn needs_nothing(
+    algorithm: &Algorithm,
+    system: &System,
+    settings: &Settings,
+    budget: &Budget<'_>,
+) -> Result<bool, SolverError> {
+    let mut refiner = Refiner::new(algorithm, system, settings, budget);
+    let wanted = system.open.goals.iter().map(|goal| goal.condition.name.as_str()).collect();
+    Ok(refiner.prover.attempt(&[], &wanted, refiner.timeout)?.is_empty())
+}
+
 /// What the first pass finds, if it is quick to find invariants for all requirements.
 pub(crate) fn glance(
     algorithm: &Algorithm,

@@ -14,7 +14,8 @@ use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::declarations::Declarations;
 use heardof_core::describe::{
-    Contained, DescribeError, Passage, RoundSource, SpecSource, Texts, assemble, missing_members, snake_case,
+    Contained, DescribeError, Passage, RoundSource, SpecSource, Texts, assemble, missing_members,
+    snake_case,
 };
 use heardof_core::ir::sorts::{MissingMember, SortError};
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
@@ -169,9 +170,9 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         DescribeError::Cycle { functions, at } => {
             (functions.first().cloned().unwrap_or_default(), *at)
         }
-        DescribeError::Clock { .. } | DescribeError::Missing { .. } | DescribeError::Text { .. } => {
-            (String::new(), Pos::default())
-        }
+        DescribeError::Clock { .. }
+        | DescribeError::Missing { .. }
+        | DescribeError::Text { .. } => (String::new(), Pos::default()),
     };
     let message = match &error {
         DescribeError::Sort(error) => error.message.clone(),

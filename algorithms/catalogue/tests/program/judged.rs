@@ -2,6 +2,7 @@
 
 mod histories;
 mod logs;
+mod timed;
 
 use crate::files::{folder, run};
 use std::path::PathBuf;

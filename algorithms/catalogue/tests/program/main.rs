@@ -5,6 +5,7 @@
 mod as_written;
 mod bad_input;
 mod certificates;
+mod claims;
 mod components;
 mod conformance;
 mod demo;

@@ -278,3 +278,22 @@ fn a_component_of_the_catalogue_is_compiled_too() {
     project.write("p.rs", heardof_algorithms::text("vector_voting"));
     project.expect("check p.rs -n 1 --rustc", 0, &["agree with the compiled file"]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn an_object_is_compared_without_the_crates_of_its_service() {
+    let Some(mut project) = Project::new("object") else { return };
+    let locks = include_str!("../../../../testdata/objects/lock_service.rs");
+    let state = "impl heardof_log::State for Locks { type Command = Op; }";
+    let text = format!("{locks}use heardof_service::Service;\n{state}\n");
+    project.write("p.rs", &text);
+    project.expect("check p.rs --rustc --phases 1", 0, &["; cross-checked with rustc"]);
+
+    for edit in [
+        "s/now < lease.expires/now <= lease.expires/",
+        "s/old.last_token <= new/old.last_token < new/",
+    ] {
+        project.misread_file(&text, edit);
+        project.expect("check p.rs --rustc --phases 1", 3, &["DIFFERS"]);
+    }
+}

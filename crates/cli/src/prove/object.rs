@@ -2,8 +2,8 @@
 //!
 //! Example: `covers: every sequence of operations and timers, at any times that never go back`.
 
-use heardof_core::ir::objects::claims::{is_implicit, is_timed};
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::objects::claims::{is_implicit, is_timed};
 
 /// Whether a requirement is one that the user has written, or that the inference has found.
 pub(super) fn is_shown(algorithm: &Algorithm, requirement: &str) -> bool {
@@ -13,7 +13,7 @@ pub(super) fn is_shown(algorithm: &Algorithm, requirement: &str) -> bool {
 /// What is proved, and what is only tested.
 pub(super) fn coverage(algorithm: &Algorithm) -> String {
     let steps = match is_timed(algorithm) {
-        true => "operations and timers, at any times below 2^48 ms that never go back",
+        true => "operations and timers, at any times below 2^47 ms that never go back",
         false => "operations",
     };
     format!(

@@ -70,9 +70,12 @@ pub(crate) fn assumptions(problem: &Problem) -> String {
 /// One line for each status, with its requirements: `proved: agreement, integrity`. It omits the
 /// reasons of failures.
 pub(crate) fn requirements_by_status(entry: &Entry, judgement: &Judgement<'_>) -> String {
-    let is_shown = |name: &str| super::object::is_shown(entry.machine.algorithm(), name);
+    let is_shown = |(requirement, status): &&(&Requirement, Status)| {
+        !status.is_settled()
+            || super::object::is_shown(entry.machine.algorithm(), &requirement.name)
+    };
     let mut groups: Vec<(String, Vec<&str>)> = vec![];
-    for (requirement, status) in judgement.requirements.iter().filter(|(it, _)| is_shown(&it.name)) {
+    for (requirement, status) in judgement.requirements.iter().filter(is_shown) {
         let status = match verdict_text(judgement, requirement, status) {
             text if status.is_settled() => text,
             text => text.split(':').next().unwrap_or_default().into(),
