@@ -10,7 +10,7 @@
 //! if let Some(operation) = operation { answer = object.apply(operation) }
 //! ```
 //!
-//! So the time never goes back, and is a slow-growing number, for which the proof leaves at least 48
+//! So the time never goes back, and is a slow-growing number, for which the proof leaves at least 47
 //! bits. Without `advance`, a request is an operation. Ghost fields keep the last step for the claims.
 //!
 //! `heardof_language::__private::alone` is the same algorithm in Rust, and `prove` compares the two.
