@@ -29,16 +29,33 @@ pub enum Fields {
     Named(&'static [&'static str]),
 }
 
-/// A struct, an enum or a tuple; `derive(Data)` implements it.
+/// A struct, an enum or a tuple; `derive(Data)` implements it. The number `K` of a variant is a
+/// constant, so that the compiler knows each name, as it does in serde's derives.
 pub trait Composite: Value {
     /// Its names.
     const LAYOUT: Layout;
     /// The number of its variant; 0 unless it is an enum.
-    fn variant(&self) -> usize;
-    /// Passes on each field, in the order of their declaration.
-    fn write_fields<S: FieldSink>(&self, sink: &mut S);
-    /// Builds this variant, which must exist.
-    fn read_fields<S: FieldSource>(variant: usize, source: &mut S) -> Result<Self, S::Error>;
+    #[inline]
+    fn variant(&self) -> usize {
+        0
+    }
+    /// Turns the number of a variant into a constant.
+    #[inline]
+    fn for_variant<F: ForVariant>(_variant: usize, work: F) -> F::Output {
+        work.call::<0>()
+    }
+    /// Passes on each field of its variant, in the order of their declaration.
+    fn write_fields<const K: usize, S: FieldSink>(&self, sink: &mut S);
+    /// Builds that variant.
+    fn read_fields<const K: usize, S: FieldSource>(source: &mut S) -> Result<Self, S::Error>;
+}
+
+/// A function of the number of a variant.
+pub trait ForVariant {
+    /// Its result.
+    type Output;
+    /// Calls it.
+    fn call<const K: usize>(self) -> Self::Output;
 }
 
 /// Takes one value.
@@ -146,7 +163,12 @@ impl<T: Value, E: Value> Composite for Result<T, E> {
     }
 
     #[inline]
-    fn write_fields<S: FieldSink>(&self, sink: &mut S) {
+    fn for_variant<F: ForVariant>(variant: usize, work: F) -> F::Output {
+        if variant == 0 { work.call::<0>() } else { work.call::<1>() }
+    }
+
+    #[inline]
+    fn write_fields<const K: usize, S: FieldSink>(&self, sink: &mut S) {
         match self {
             Ok(value) => sink.field(0, value),
             Err(error) => sink.field(0, error),
@@ -154,8 +176,8 @@ impl<T: Value, E: Value> Composite for Result<T, E> {
     }
 
     #[inline]
-    fn read_fields<S: FieldSource>(variant: usize, source: &mut S) -> Result<Self, S::Error> {
-        if variant == 0 { only_field(source).map(Ok) } else { only_field(source).map(Err) }
+    fn read_fields<const K: usize, S: FieldSource>(source: &mut S) -> Result<Self, S::Error> {
+        if K == 0 { only_field(source).map(Ok) } else { only_field(source).map(Err) }
     }
 }
 
@@ -163,17 +185,13 @@ impl Composite for Duration {
     const LAYOUT: Layout =
         Layout { name: "Duration", variants: &[], fields: &[Fields::Named(&["secs", "nanos"])] };
 
-    fn variant(&self) -> usize {
-        0
-    }
-
-    fn write_fields<S: FieldSink>(&self, sink: &mut S) {
+    fn write_fields<const K: usize, S: FieldSink>(&self, sink: &mut S) {
         sink.field(0, &self.as_secs());
         sink.field(1, &self.subsec_nanos());
     }
 
-    fn read_fields<S: FieldSource>(variant: usize, source: &mut S) -> Result<Self, S::Error> {
-        let (secs, nanos) = <(u64, u32)>::read_fields(variant, source)?;
+    fn read_fields<const K: usize, S: FieldSource>(source: &mut S) -> Result<Self, S::Error> {
+        let (secs, nanos) = <(u64, u32)>::read_fields::<0, S>(source)?;
         Ok(Duration::from_secs(secs).saturating_add(Duration::from_nanos(nanos.into())))
     }
 }
@@ -185,13 +203,10 @@ macro_rules! tuples {
                 Layout { name: "", variants: &[], fields: &[Fields::Positional([$($k),*].len())] };
 
             #[inline]
-            fn variant(&self) -> usize { 0 }
+            fn write_fields<const K: usize, S: FieldSink>(&self, sink: &mut S) { $(sink.field($k, &self.$k);)* }
 
             #[inline]
-            fn write_fields<S: FieldSink>(&self, sink: &mut S) { $(sink.field($k, &self.$k);)* }
-
-            #[inline]
-            fn read_fields<S: FieldSource>(_: usize, source: &mut S) -> Result<Self, S::Error> {
+            fn read_fields<const K: usize, S: FieldSource>(source: &mut S) -> Result<Self, S::Error> {
                 let mut fields = ($(None::<$t>,)*);
                 while let Some(index) = source.next_field()? {
                     $(if index == $k { source.read(&mut fields.$k)?; })*

@@ -1,7 +1,7 @@
 //! The largest magnitude of a number in a value. For example, that of `Move(3, -7)` is 7.
 
 use heardof_core::Value;
-use heardof_core::named::{Composite, FieldSink, Writer};
+use heardof_core::named::{Composite, FieldSink, ForVariant, Writer};
 
 #[inline]
 pub(super) fn largest(value: &impl Value) -> u64 {
@@ -56,9 +56,21 @@ impl Writer for Largest {
     }
 
     #[inline]
-    fn composite<T: Composite>(mut self, value: &T) -> u64 {
-        value.write_fields(&mut self);
-        self.0
+    fn composite<T: Composite>(self, value: &T) -> u64 {
+        T::for_variant(value.variant(), InFields(value))
+    }
+}
+
+struct InFields<'a, T>(&'a T);
+
+impl<T: Composite> ForVariant for InFields<'_, T> {
+    type Output = u64;
+
+    #[inline]
+    fn call<const K: usize>(self) -> u64 {
+        let mut largest = Largest(0);
+        self.0.write_fields::<K, _>(&mut largest);
+        largest.0
     }
 }
 

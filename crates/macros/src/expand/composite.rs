@@ -52,33 +52,48 @@ pub(super) fn implement(shape: &Shape) -> TokenStream {
         }
     });
 
-    let variant = shape.tag(&quote!(self));
-    let write = shape.arms(|_, v, names| {
+    let write = shape.arms(|k, v, names| {
         let (write, indices) = (v.fields.iter().map(|f| part(&f.ty, "write_to")), 0..names.len());
-        quote!({ #(#write(#names, #indices, __sink);)* })
+        quote!(if __K == #k { #(#write(#names, #indices, __sink);)* })
     });
-    let read = shape.variants.iter().enumerate().map(|(k, v)| {
-        let pattern = if k + 1 == shape.variants.len() { quote!(_) } else { quote!(#k) };
-        let body = read(v);
-        quote!(#pattern => #body)
+    let read = by_number(shape, |_, v| read(v));
+    let of_enum = shape.is_enum.then(|| {
+        let variant = shape.tag(&quote!(self));
+        let calls = by_number(shape, |k, _| quote!(#named::ForVariant::call::<#k>(__work)));
+        quote! {
+            #[inline]
+            fn variant(&self) -> usize { #variant }
+            #[inline]
+            fn for_variant<__F: #named::ForVariant>(__variant: usize, __work: __F) -> __F::Output {
+                match __variant { #calls }
+            }
+        }
     });
 
     let body = quote! {
         const LAYOUT: #named::Layout =
             #named::Layout { name: #name, variants: &[#(#variants),*], fields: &[#(#fields),*] };
+        #of_enum
         #[inline]
-        fn variant(&self) -> usize { #variant }
+        fn write_fields<const __K: usize, __S: #named::FieldSink>(&self, __sink: &mut __S) { #write }
         #[inline]
-        fn write_fields<__S: #named::FieldSink>(&self, __sink: &mut __S) { #write }
-        #[inline]
-        fn read_fields<__S: #named::FieldSource>(
-            __variant: usize,
+        fn read_fields<const __K: usize, __S: #named::FieldSource>(
             __source: &mut __S,
         ) -> ::heardof::__private::std::result::Result<Self, __S::Error> {
-            ::heardof::__private::std::result::Result::Ok(match __variant { #(#read,)* })
+            ::heardof::__private::std::result::Result::Ok(match __K { #read })
         }
     };
     shape.implement(&quote!(#named::Composite), &body, vec![])
+}
+
+/// The arms of a `match` over the number of a variant.
+fn by_number(shape: &Shape, body: impl Fn(usize, &Variant) -> TokenStream) -> TokenStream {
+    let arms = shape.variants.iter().enumerate().map(|(k, v)| {
+        let pattern = if k + 1 == shape.variants.len() { quote!(_) } else { quote!(#k) };
+        let body = body(k, v);
+        quote!(#pattern => #body,)
+    });
+    arms.collect()
 }
 
 fn is_unit(v: &Variant) -> bool {

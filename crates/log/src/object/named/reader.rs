@@ -2,7 +2,7 @@
 //! log audits unknown fields as it does for any state.
 
 use super::Named;
-use heardof_core::named::{Composite, FieldSource, Fields, Layout, Reader};
+use heardof_core::named::{Composite, FieldSource, Fields, ForVariant, Layout, Reader};
 use heardof_core::{Datum, Value};
 use serde::de::{self, DeserializeSeed, EnumAccess, Error, IgnoredAny, MapAccess, SeqAccess};
 use serde::de::{VariantAccess, Visitor};
@@ -41,17 +41,17 @@ impl<'de, D: Deserializer<'de>> Reader for Adapter<'de, D> {
         Deserialize::deserialize(self.from)
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn boolean(self) -> Result<bool, D::Error> {
         Deserialize::deserialize(self.from)
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn unsigned(self) -> Result<u64, D::Error> {
         Deserialize::deserialize(self.from)
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn signed(self) -> Result<i64, D::Error> {
         Deserialize::deserialize(self.from)
     }
@@ -81,9 +81,12 @@ impl<'de, D: Deserializer<'de>> Reader for Adapter<'de, D> {
     #[inline]
     fn composite<T: Composite>(self) -> Result<T, D::Error> {
         let Layout { name, variants, fields } = T::LAYOUT;
-        let whole = Variant { number: 0, defaults: self.defaults, of: PhantomData };
+        let whole = Variant::<T, 0> { defaults: self.defaults, of: PhantomData };
+        if const { !T::LAYOUT.variants.is_empty() } {
+            return self.from.deserialize_enum(name, variants, Enum(PhantomData));
+        }
+
         match fields[0] {
-            _ if !variants.is_empty() => self.from.deserialize_enum(name, variants, whole),
             Fields::Unit => self.from.deserialize_unit_struct(name, whole),
             Fields::Positional(1) => self.from.deserialize_newtype_struct(name, whole),
             Fields::Positional(count) if name.is_empty() => {
@@ -136,32 +139,64 @@ impl<'de, K: Value, V: Value> Visitor<'de> for Pairs<K, V> {
     }
 }
 
-/// Reads one variant of `T`, or the whole of it.
-struct Variant<T> {
-    number: usize,
+struct Enum<T>(PhantomData<T>);
+
+impl<'de, T: Composite> Visitor<'de> for Enum<T> {
+    type Value = T;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "a variant of {}", T::LAYOUT.name)
+    }
+
+    #[inline]
+    fn visit_enum<A: EnumAccess<'de>>(self, access: A) -> Result<T, A::Error> {
+        let name = Name { known: T::LAYOUT.variants, is_variant: true };
+        let (number, content) = access.variant_seed(name)?;
+        let number = number.expect("an unknown variant is an error");
+        T::for_variant(number, Content(content, PhantomData))
+    }
+}
+
+/// What follows the name of a variant.
+struct Content<'de, A, T>(A, PhantomData<(&'de (), T)>);
+
+impl<'de, A: VariantAccess<'de>, T: Composite> ForVariant for Content<'de, A, T> {
+    type Output = Result<T, A::Error>;
+
+    #[inline]
+    fn call<const K: usize>(self) -> Self::Output {
+        let variant = Variant::<T, K> { defaults: None, of: PhantomData };
+        match T::LAYOUT.fields[K] {
+            Fields::Unit => self.0.unit_variant().and_then(|()| variant.visit_unit()),
+            Fields::Positional(1) => self.0.newtype_variant_seed(variant),
+            Fields::Positional(count) => self.0.tuple_variant(count, variant),
+            Fields::Named(names) => self.0.struct_variant(names, variant),
+        }
+    }
+}
+
+/// Reads the fields of variant `K` of `T`, or those of the whole.
+struct Variant<T, const K: usize> {
     defaults: Defaults,
     of: PhantomData<T>,
 }
 
-impl<T: Composite> Variant<T> {
-    #[inline]
+impl<T: Composite, const K: usize> Variant<T, K> {
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn read<A: Access>(self, access: A) -> Result<T, A::Error> {
-        let fields = T::LAYOUT.fields[self.number];
-        T::read_fields(
-            self.number,
-            &mut Source { access, fields, next: 0, defaults: self.defaults },
-        )
+        let (fields, defaults) = (T::LAYOUT.fields[K], self.defaults);
+        T::read_fields::<K, _>(&mut Source { access, fields, next: 0, defaults })
     }
 }
 
-impl<'de, T: Composite> Visitor<'de> for Variant<T> {
+impl<'de, T: Composite, const K: usize> Visitor<'de> for Variant<T, K> {
     type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match T::LAYOUT {
             Layout { name: "", .. } => f.write_str("a tuple"),
             Layout { name, variants: [], .. } => write!(f, "struct {name}"),
-            Layout { name, .. } => write!(f, "a variant of {name}"),
+            Layout { name, variants, .. } => write!(f, "the fields of {name}::{}", variants[K]),
         }
     }
 
@@ -182,28 +217,13 @@ impl<'de, T: Composite> Visitor<'de> for Variant<T> {
     fn visit_map<A: MapAccess<'de>>(self, access: A) -> Result<T, A::Error> {
         self.read(ByName(access, PhantomData))
     }
-
-    #[inline]
-    fn visit_enum<A: EnumAccess<'de>>(self, access: A) -> Result<T, A::Error> {
-        let name = Name { known: T::LAYOUT.variants, is_variant: true };
-        let (number, content) = access.variant_seed(name)?;
-        let number = number.expect("an unknown variant is an error");
-
-        let variant = Variant { number, defaults: None, of: PhantomData };
-        match T::LAYOUT.fields[number] {
-            Fields::Unit => content.unit_variant().and_then(|()| variant.visit_unit()),
-            Fields::Positional(1) => content.newtype_variant_seed(variant),
-            Fields::Positional(count) => content.tuple_variant(count, variant),
-            Fields::Named(names) => content.struct_variant(names, variant),
-        }
-    }
 }
 
 /// For a variant with one field without a name.
-impl<'de, T: Composite> DeserializeSeed<'de> for Variant<T> {
+impl<'de, T: Composite, const K: usize> DeserializeSeed<'de> for Variant<T, K> {
     type Value = T;
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<T, D::Error> {
         self.read(Only(Some(from), PhantomData))
     }
@@ -218,7 +238,7 @@ struct Name {
 impl<'de> DeserializeSeed<'de> for Name {
     type Value = Option<usize>;
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<Option<usize>, D::Error> {
         from.deserialize_identifier(self)
     }
@@ -239,7 +259,7 @@ impl Visitor<'_> for Name {
         }
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn visit_str<E: Error>(self, name: &str) -> Result<Option<usize>, E> {
         match self.known.iter().position(|known| *known == name) {
             None if self.is_variant => Err(E::unknown_variant(name, self.known)),
@@ -253,7 +273,7 @@ trait Access {
     type Error: Error;
 
     /// The number of the next field. Unless the input has names, that is `in_order`.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn number(&mut self, fields: Fields, in_order: usize) -> Result<Option<usize>, Self::Error> {
         let count = match fields {
             Fields::Unit => 0,
@@ -283,7 +303,7 @@ impl<E: Error> Access for Nothing<E> {
 impl<'de, D: Deserializer<'de>> Access for Only<'de, D> {
     type Error = D::Error;
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn value<T: Value>(&mut self) -> Result<Option<Named<T>>, D::Error> {
         self.0.take().map(Named::deserialize).transpose()
     }
@@ -292,7 +312,7 @@ impl<'de, D: Deserializer<'de>> Access for Only<'de, D> {
 impl<'de, A: SeqAccess<'de>> Access for InOrder<'de, A> {
     type Error = A::Error;
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn value<T: Value>(&mut self) -> Result<Option<Named<T>>, A::Error> {
         self.0.next_element()
     }
@@ -327,13 +347,13 @@ struct Source<A> {
 impl<A: Access> FieldSource for Source<A> {
     type Error = A::Error;
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn next_field(&mut self) -> Result<Option<usize>, A::Error> {
         let number = self.access.number(self.fields, self.next)?;
         Ok(number.inspect(|number| self.next = number + 1))
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn read<T: Value>(&mut self, place: &mut Option<T>) -> Result<(), A::Error> {
         if let (Some(_), Fields::Named(names)) = (&place, self.fields) {
             return Err(A::Error::duplicate_field(names[self.next - 1]));
@@ -344,7 +364,7 @@ impl<A: Access> FieldSource for Source<A> {
         Ok(())
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn missing<T: Value>(&mut self, index: usize) -> Result<T, A::Error> {
         let Fields::Named(names) = self.fields else {
             return Err(A::Error::invalid_length(index, &"more elements"));

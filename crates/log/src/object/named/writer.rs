@@ -1,7 +1,7 @@
 //! Passes a value of the language to a serializer.
 
 use heardof_core::Value;
-use heardof_core::named::{Composite, FieldSink, Fields, Layout, Writer};
+use heardof_core::named::{Composite, FieldSink, Fields, ForVariant, Layout, Writer};
 use serde::ser::{self, SerializeStruct, SerializeStructVariant, SerializeTuple};
 use serde::ser::{SerializeTupleStruct, SerializeTupleVariant};
 use serde::{Serialize, Serializer};
@@ -71,35 +71,51 @@ impl<S: Serializer> Writer for Adapter<S> {
 
     #[inline]
     fn composite<T: Composite>(self, value: &T) -> Self::Output {
-        let Layout { name, variants, fields } = T::LAYOUT;
-        let (to, number) = (self.0, value.variant());
-        let index = number as u32;
+        T::for_variant(value.variant(), Variant { to: self.0, value })
+    }
+}
 
-        match (variants.get(number), fields[number]) {
+/// Writes the variant that a value has, or the whole of it.
+struct Variant<'a, S, T> {
+    to: S,
+    value: &'a T,
+}
+
+impl<S: Serializer, T: Composite> ForVariant for Variant<'_, S, T> {
+    type Output = Result<S::Ok, S::Error>;
+
+    #[inline]
+    fn call<const K: usize>(self) -> Self::Output {
+        let Layout { name, variants, fields } = T::LAYOUT;
+        let (Variant { to, value }, index) = (self, K as u32);
+
+        match (variants.get(K), fields[K]) {
             (None, Fields::Unit) => to.serialize_unit_struct(name),
             (Some(variant), Fields::Unit) => to.serialize_unit_variant(name, index, variant),
             (variant, Fields::Positional(1)) => {
                 let variant = variant.map(|variant| (index, *variant));
                 let mut only = Newtype { to: Some(to), name, variant, result: None };
-                value.write_fields(&mut only);
+                value.write_fields::<K, _>(&mut only);
                 only.result.expect("it has one field")
             }
             (None, Fields::Positional(count)) if name.is_empty() => {
-                write(value, Tuple(to.serialize_tuple(count)?))?.0.end()
+                write::<K, _>(value, Tuple(to.serialize_tuple(count)?))?.0.end()
             }
             (None, Fields::Positional(count)) => {
-                write(value, TupleStruct(to.serialize_tuple_struct(name, count)?))?.0.end()
+                write::<K, _>(value, TupleStruct(to.serialize_tuple_struct(name, count)?))?.0.end()
             }
             (Some(variant), Fields::Positional(count)) => {
                 let to = to.serialize_tuple_variant(name, index, variant, count)?;
-                write(value, TupleVariant(to))?.0.end()
+                write::<K, _>(value, TupleVariant(to))?.0.end()
             }
             (None, Fields::Named(names)) => {
-                write(value, Struct(to.serialize_struct(name, names.len())?, names))?.0.end()
+                write::<K, _>(value, Struct(to.serialize_struct(name, names.len())?, names))?
+                    .0
+                    .end()
             }
             (Some(variant), Fields::Named(names)) => {
                 let to = to.serialize_struct_variant(name, index, variant, names.len())?;
-                write(value, StructVariant(to, names))?.0.end()
+                write::<K, _>(value, StructVariant(to, names))?.0.end()
             }
         }
     }
@@ -114,7 +130,7 @@ struct Newtype<S: Serializer> {
 }
 
 impl<S: Serializer> FieldSink for Newtype<S> {
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn field<T: Value>(&mut self, _: usize, value: &T) {
         let (name, value) = (self.name, &Borrowed(value));
         self.result = self.to.take().map(|to| match self.variant {
@@ -141,7 +157,7 @@ macro_rules! compounds {
         impl<C: $serde> Compound for $type<C> {
             type Error = C::Error;
 
-            #[inline]
+            #[cfg_attr(not(debug_assertions), inline(always))]
             fn put(&mut self, $index: usize, $value: &impl Serialize) -> Result<(), C::Error> {
                 let $this = self;
                 $put
@@ -160,7 +176,7 @@ compounds! {
 struct UntilError<C: Compound>(C, Result<(), C::Error>);
 
 impl<C: Compound> FieldSink for UntilError<C> {
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn field<T: Value>(&mut self, index: usize, value: &T) {
         if self.1.is_ok() {
             self.1 = self.0.put(index, &Borrowed(value));
@@ -169,8 +185,8 @@ impl<C: Compound> FieldSink for UntilError<C> {
 }
 
 #[inline]
-fn write<C: Compound>(value: &impl Composite, compound: C) -> Result<C, C::Error> {
+fn write<const K: usize, C: Compound>(value: &impl Composite, compound: C) -> Result<C, C::Error> {
     let mut sink = UntilError(compound, Ok(()));
-    value.write_fields(&mut sink);
+    value.write_fields::<K, _>(&mut sink);
     sink.1.map(|()| sink.0)
 }
