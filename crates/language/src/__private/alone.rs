@@ -143,7 +143,8 @@ type Viewer<P, O, Op, A> = for<'a> fn(&'a P, &'a P) -> View<'a, O, Op, A>;
 impl<O: Sequential<Op, A>, Op: Value, A: Value> Specified for Untimed<O, Op, A> {
     fn specs() -> Vec<Spec<Self>> {
         specs::<Self, O, Op, A>(|old, new| View {
-            before: new.operation.is_some().then_some(&old.object),
+            // `prove` also compares arbitrary states, which may have only one of the two.
+            before: (new.operation.is_some() && new.answer.is_some()).then_some(&old.object),
             object: &new.object,
             call: new.operation.as_ref().zip(new.answer.as_ref()),
             time: 0,
