@@ -3,6 +3,8 @@
 //!
 //! `cargo run --release -p heardof-log --example object`
 
+#![expect(unreachable_pub, reason = "`#[pure]` writes public items")]
+
 use heardof::objects::*;
 use heardof::prelude::*;
 use heardof_core::ir::objects::claims::describe;
