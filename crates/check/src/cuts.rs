@@ -2,8 +2,9 @@
 //!
 //! Example: `limited to: inputs (u64 0..1), parameter f (usize 0..n); no run for n = 1`.
 
-use crate::domain::{self, Operations, number_of, number_sorts, visit};
+use crate::domain::{self, number_of, number_sorts, visit};
 use crate::limits::MAX_VALUES;
+use crate::operations::Operations;
 use crate::options::{Options, open_fields};
 use crate::scope::{Scope, describe, ranges};
 use crate::text::Facts;

@@ -7,12 +7,10 @@
 //! 10 and 11.
 
 mod constants;
-mod operations;
 pub(crate) mod parameters;
 mod pool;
 
 pub(crate) use constants::Constants;
-pub(crate) use operations::Operations;
 pub(crate) use pool::{Pool, enumerated, number_of, number_sorts, replaced, samples, visit};
 
 use heardof_core::{Bounds, Datum, Sort};

@@ -52,6 +52,7 @@ mod live;
 pub mod mutants;
 mod note;
 mod numbered;
+mod operations;
 pub mod options;
 mod partial;
 mod predicate;

@@ -16,6 +16,10 @@ use std::fmt;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+/// The most requests that a process may choose from: with none, and two coins, they fit into a set
+/// of 64.
+pub(crate) const MOST_REQUESTS: usize = 31;
+
 /// The most processes: see [`MAX_N`](crate::options::MAX_N).
 pub(crate) const MAX_PROCESSES: usize = 12;
 

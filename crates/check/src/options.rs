@@ -2,10 +2,11 @@
 
 pub use crate::error::CheckError;
 
-use crate::domain::{self, Operations, Widened};
+use crate::domain::{self, Widened};
 use crate::fault::possible;
 use crate::hash::{FastMap, members};
-use crate::limits::{self, MAX_PHASES, MAX_VALUES};
+use crate::limits::{self, MAX_PHASES, MAX_VALUES, MOST_REQUESTS};
+use crate::operations::Operations;
 use crate::predicate::set_of;
 use crate::roles::{Groups, arrangements, has_sizes};
 use crate::text::{Facts, named};
@@ -21,10 +22,6 @@ use std::ops::RangeInclusive;
 /// The largest n that is enumerated: heard-of sets are bit masks, and 2^12 of them a process are
 /// enough.
 pub const MAX_N: usize = crate::limits::MAX_PROCESSES;
-
-/// The most requests that a process may choose from: with none, and two coins, they fit into a set
-/// of 64.
-pub(crate) const MOST_REQUESTS: usize = 31;
 
 /// The largest n that is checked unasked because the first fault needs so many processes.
 const FIRST_FAULTY: usize = 7;

@@ -107,6 +107,7 @@ fn first_reversal(calls: &[Call<Action>]) -> Option<u64> {
 
 /// The time of the last step, and the state of the model after it.
 type Possibility = (u64, u32);
+type Possibilities = Rc<[Possibility]>;
 
 /// A state of the search.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -126,7 +127,7 @@ struct Machine<'a> {
     positions: Vec<Rc<Position>>,
     numbers: BTreeMap<Rc<Position>, usize>,
     /// The last result of [`Machine::with_timers`], which all candidates of a state share.
-    waited: Option<((usize, u64), Rc<[Possibility]>)>,
+    waited: Option<((usize, u64), Possibilities)>,
     bytes: usize,
     /// What the executions may still use. One call of `next` can need very many.
     allowance: Budget,
@@ -196,7 +197,7 @@ impl<'a> Machine<'a> {
     }
 
     /// The possibilities of a position, and those after any timers up to `limit`.
-    fn with_timers(&mut self, position: usize, limit: u64) -> Rc<[Possibility]> {
+    fn with_timers(&mut self, position: usize, limit: u64) -> Possibilities {
         if let Some((key, known)) = &self.waited
             && *key == (position, limit)
         {
@@ -231,7 +232,7 @@ impl<'a> Machine<'a> {
             }
         }
 
-        let found = Rc::<[Possibility]>::from(found);
+        let found = Possibilities::from(found);
         self.waited = Some(((position, limit), found.clone()));
         found
     }

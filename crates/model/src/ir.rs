@@ -39,6 +39,7 @@ pub use component::Component;
 pub use faults::Adversary;
 pub use surroundings::Surroundings;
 
+use crate::object::Mark;
 use ascription::Ascription;
 use std::fmt;
 
@@ -382,6 +383,16 @@ impl SpecKind {
     }
 }
 
+impl From<Mark> for SpecKind {
+    fn from(mark: Mark) -> SpecKind {
+        match mark {
+            Mark::Invariant => SpecKind::Invariant(Boundary::Phase),
+            Mark::Property => SpecKind::Property,
+            Mark::Sometimes => SpecKind::Sometimes,
+        }
+    }
+}
+
 /// What a specification function speaks of: its signature, which the text does not show.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Speaks {
@@ -506,6 +517,10 @@ impl Algorithm {
             .filter(|spec| matches!(spec.kind, SpecKind::Liveness { .. }))
             .peekable();
         predicates.peek().is_some() && predicates.all(|spec| spec.kind.is_eventually_always())
+    }
+    /// Whether the tools have derived it from a `Sequential` object.
+    pub fn is_object(&self) -> bool {
+        self.type_name == crate::object::STATE
     }
     /// Whether it uses `heardof::signatures`.
     pub fn has_signatures(&self) -> bool {

@@ -4,7 +4,6 @@
 //! Example: `#[spec] impl Lock { #[property] fn rising(old: &Lock, new: &Lock) -> bool .. }` declares
 //! a [`Claim`] with [`Subject::Step`].
 
-use crate::ir::{Algorithm, SpecKind};
 use std::any::Any;
 use std::sync::Arc;
 
@@ -24,7 +23,7 @@ pub struct Implementation {
     pub has_advance: bool,
     /// Whether it overrides `due`.
     pub has_due: bool,
-    /// The lines of [`Algorithm::surroundings`], if it is compiled.
+    /// The lines of [`Algorithm::surroundings`](crate::ir::Algorithm::surroundings), if it is compiled.
     pub surroundings: &'static str,
 }
 
@@ -33,8 +32,8 @@ pub struct Implementation {
 pub struct Claim {
     /// Its name.
     pub name: &'static str,
-    /// An invariant, a property or a `#[sometimes]`.
-    pub kind: SpecKind,
+    /// What it is.
+    pub mark: Mark,
     /// What it takes by reference.
     pub subject: Subject,
     /// Whether its last parameter is the time.
@@ -45,6 +44,17 @@ pub struct Claim {
     pub texts: Vec<String>,
     /// Its code, if it is compiled. `heardof-language` knows the type.
     pub code: Option<Arc<dyn Any + Send + Sync>>,
+}
+
+/// The attribute of a [`Claim`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Mark {
+    /// `#[invariant]`
+    Invariant,
+    /// `#[property]`
+    Property,
+    /// `#[sometimes]`
+    Sometimes,
 }
 
 /// The parameters of a [`Claim`], without the time.
@@ -64,11 +74,4 @@ impl Subject {
     /// By the number of parameters, from 1.
     pub const ALL: [Subject; 4] =
         [Subject::State, Subject::Step, Subject::Operation, Subject::Answer];
-}
-
-impl Algorithm {
-    /// Whether the tools have derived it from a `Sequential` object.
-    pub fn is_object(&self) -> bool {
-        self.type_name == STATE
-    }
 }

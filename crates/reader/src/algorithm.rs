@@ -30,7 +30,11 @@ pub(crate) fn all(world: &World<'_>, root: usize) -> Vec<Read> {
     modules.iter().for_each(|m| members::check(world, *m));
     let definitions = processes.definitions(world, &|_, _| {});
     let objects = Vec::from_iter(definitions.iter().filter_map(|it| it.object));
-    objects.iter().for_each(|object| object.check(world));
+    for object in &objects {
+        let block = object.block(world, object.implementation);
+        members::of_sequential(world, object.implementation.0, &block);
+        object.check(world);
+    }
     definitions.iter().flat_map(typing::bodies).for_each(|body| body.check(world));
     modules.iter().for_each(|m| typing::check_helpers(world, *m));
     // Checking a module can cause further files to be read.
@@ -134,7 +138,8 @@ impl Processes {
         let define = |process: &Id| Definition::new(world, *process, &self.named, before_problems);
         let algorithms = Vec::from_iter(self.found.iter().filter_map(define));
 
-        let objects = Object::all(world, self.root, &algorithms).into_iter();
+        let arguments = Vec::from_iter(algorithms.iter().map(|it| it.args.as_slice()));
+        let objects = Object::all(world, self.root, &arguments).into_iter();
         objects.map(|object| Definition::of_object(world, object)).chain(algorithms).collect()
     }
 }

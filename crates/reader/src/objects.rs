@@ -6,18 +6,16 @@
 use crate::heads::{Head, Passing};
 use crate::items::Content;
 use crate::names::{self, everything, item_of, last, name_of};
-use crate::texts::passage;
 use crate::types::{Scope, arguments};
-use crate::view::Definition;
 use crate::world::{Id, World};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
-use heardof_core::describe::{DescribeError, Texts};
+use heardof_core::describe::{DescribeError, Passage, Texts};
 use heardof_core::ir::objects::claims::Signature;
 use heardof_core::ir::sorts::Ty;
-use heardof_core::ir::{Boundary, SpecKind};
-use heardof_core::object::{Claim, Implementation, Subject};
+use heardof_core::object::{Claim, Implementation, Mark, Subject};
 use heardof_syntax::items::{self, is_sequential, overrides};
+use heardof_syntax::lower::Lowered;
 use heardof_syntax::parse::marks::MarkKind;
 use syn::ext::IdentExt;
 use syn::{ItemImpl, Type};
@@ -38,13 +36,9 @@ pub(crate) struct Object {
 }
 
 impl Object {
-    /// Those of the file of the module `root`. `algorithms` are its other algorithms, whose objects
-    /// may be in other files.
-    pub(crate) fn all(
-        world: &World<'_>,
-        root: usize,
-        algorithms: &[Definition<'_, '_>],
-    ) -> Vec<Object> {
+    /// Those of the file of the module `root`. `algorithms` has the type arguments of each of its other
+    /// algorithms, whose objects may be in other files.
+    pub(crate) fn all(world: &World<'_>, root: usize, algorithms: &[&[Sort]]) -> Vec<Object> {
         let modules = world.in_file(root);
         let has_process = |id: Id| {
             modules.contains(&id.0) && matches!(world.entry(id).content, Content::Process(_))
@@ -54,7 +48,7 @@ impl Object {
         let mut found = vec![];
         for object in implemented(world) {
             let is_argument = |sort: &Sort| world.arguments_of(object.ty, sort).is_some();
-            let is_used = algorithms.iter().flat_map(|it| &it.args).any(is_argument);
+            let is_used = algorithms.iter().copied().flatten().any(is_argument);
             let mut blocks = object.spec.iter().chain([&object.implementation]);
             let is_here = blocks.any(|block| modules.contains(&block.0));
             let block = object.block(world, object.implementation);
@@ -94,11 +88,6 @@ impl Object {
 
     /// Reports the functions whose types are not those of `Sequential`.
     pub(crate) fn check(self, world: &World<'_>) {
-        crate::members::of_sequential(
-            world,
-            self.implementation.0,
-            &self.block(world, self.implementation),
-        );
         let Some([object, operation, answer]) = self.sorts(world) else { return };
         let shared = |sort: &Sort| (Passing::Shared, Ty::of(sort));
         let (this, time) = ((Passing::Changing, Ty::of(&object)), (Passing::Value, Ty::of(&TIME)));
@@ -127,20 +116,24 @@ impl Object {
         }
     }
 
-    /// The texts of its algorithm.
-    pub(crate) fn texts(self, world: &World<'_>) -> Option<Texts> {
+    /// The texts of its algorithm. `passage` adds the helpers to a function of a module.
+    pub(crate) fn texts(
+        self,
+        world: &World<'_>,
+        passage: &dyn Fn(usize, &[Lowered]) -> Passage,
+    ) -> Option<Texts> {
         let claim = |claim: items::Claim| {
             let name = claim.name.unraw().to_string();
             let member = self.member(world, &name)?;
             let entry = world.entry(member);
             let Content::Helper(helper) = &entry.content else { return None };
-            let source = passage(world, member.0, std::slice::from_ref(&helper.function));
+            let source = passage(member.0, std::slice::from_ref(&helper.function));
             Some(Claim {
                 name: interned(&name),
-                kind: match claim.kind {
-                    MarkKind::Property => SpecKind::Property,
-                    MarkKind::Sometimes => SpecKind::Sometimes,
-                    _ => SpecKind::Invariant(Boundary::Phase),
+                mark: match claim.kind {
+                    MarkKind::Property => Mark::Property,
+                    MarkKind::Sometimes => Mark::Sometimes,
+                    _ => Mark::Invariant,
                 },
                 subject: Subject::ALL[claim.references - 1],
                 reads_time: claim.reads_time,

@@ -69,7 +69,7 @@ impl Definition<'_, '_> {
     fn texts(&self) -> Option<Texts> {
         let world = self.world;
         if let Some(object) = self.object {
-            return object.texts(world);
+            return object.texts(world, &|module, functions| passage(world, module, functions));
         }
 
         let entry = self.world.entry(self.process);
@@ -273,7 +273,7 @@ fn declarations(world: &World<'_>, texts: &Texts, local_types: Vec<Sort>) -> Dec
 }
 
 /// Functions of a module, with the texts of all helpers that they need.
-pub(crate) fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
+fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
     fn follow(
         world: &World<'_>,
         module: usize,

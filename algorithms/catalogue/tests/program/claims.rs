@@ -68,7 +68,7 @@ fn the_lock_service_is_short_and_proved_and_its_twins_are_refuted() {
         let twin = twins::source(&format!("testdata/objects/lock_service_{bug}_bug.rs"));
         let shown = [&format!("violated: {claim}"), "time  operation", "Acquire { lock: \"a\""];
         let output = Source::new("twin", &twin).expect("check a.rs --phases 3", 1, &shown);
-        assert!(!output.contains("p0") && !output.contains("round"), "{output}");
+        assert!(!output.contains("p0") && !output.contains("change ← cause"), "{output}");
     }
 }
 

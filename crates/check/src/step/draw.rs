@@ -10,7 +10,7 @@
 //! `update`, too.
 
 use super::Stepper;
-use crate::options::MOST_REQUESTS;
+use crate::limits::MOST_REQUESTS;
 use heardof_core::Datum;
 use heardof_core::Pid;
 use heardof_core::ir::adversary::Choices;

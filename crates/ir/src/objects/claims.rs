@@ -26,7 +26,7 @@ use heardof_model::ir::{
     Algorithm, Boundary, Expr, ExprNode, Field, Function, Pos, Sort, Speaks, SpecKind, SpecText,
 };
 use heardof_model::object::{
-    Claim, Implementation, NEVER_PANICS, ONE_OBJECT, STATE, STEP, Subject,
+    Claim, Implementation, Mark, NEVER_PANICS, ONE_OBJECT, STATE, STEP, Subject,
 };
 use heardof_model::{Datum, Value};
 use std::sync::Arc;
@@ -300,7 +300,7 @@ fn implicit() -> [SpecSource; 2] {
 /// A round with an operation shows only its `apply`. The `advance` before it is also a round of its
 /// own, so the claims see that step and its result there.
 fn lifted(owner: &str, claim: &Claim, is_timed: bool) -> SpecSource {
-    let Claim { name, kind, subject, .. } = claim;
+    let Claim { name, mark, subject, .. } = claim;
     let (speaks, parameters, now) = match subject {
         Subject::State => (Speaks::State, "s", "s"),
         _ => (Speaks::Step, "old new", "new"),
@@ -319,7 +319,7 @@ fn lifted(owner: &str, claim: &Claim, is_timed: bool) -> SpecSource {
     let Pos { line, column } = place(claim);
     let mut body = format!("(call@{line}:{column} {owner}::{name} {})", arguments.join(" "));
     if *subject != Subject::State && !(*subject == Subject::Step && is_timed) {
-        let without_operation = *kind != SpecKind::Sometimes;
+        let without_operation = *mark != Mark::Sometimes;
         for field in ["answer", "operation"] {
             let condition = format!("(letc (pv Some ((0 {field}))) {})", new(field));
             body = format!("(if {condition} {body} {without_operation})");
@@ -330,7 +330,7 @@ fn lifted(owner: &str, claim: &Claim, is_timed: bool) -> SpecSource {
     let helpers = claim.texts.iter().map(|text| text.clone().into()).collect();
     SpecSource {
         name: name.to_string(),
-        kind: kind.clone(),
+        kind: (*mark).into(),
         speaks,
         source: Passage { text: format!("(fn {name} ({parameters}) {body})").into(), helpers },
         problem: None,

@@ -7,7 +7,7 @@ use crate::objects::Sequential;
 use heardof_macros::Data;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::SpecKind;
-use heardof_model::object::{Claim, NEVER_PANICS, ONE_OBJECT};
+use heardof_model::object::{Claim, Mark, NEVER_PANICS, ONE_OBJECT};
 use heardof_model::spec::{Source, Spec, SpecFn, Specified};
 use heardof_model::{Context, Mailbox, Outbox, Process, Round, Sort, System, Value, silent};
 use std::any::Any;
@@ -193,7 +193,7 @@ fn specs<P: Process, O: Value, Op: Value, A: Value>(view: Viewer<P, O, Op, A>) -
     O::declare(&mut declarations);
     let (Sort::Struct(name, _) | Sort::Enum(name, _)) = O::sort() else { return specs };
     for claim in declarations.claims.remove(name).unwrap_or_default() {
-        specs.push(spec(claim.name, claim.kind.clone(), lifted(&claim, view)));
+        specs.push(spec(claim.name, claim.mark.into(), lifted(&claim, view)));
     }
     specs
 }
@@ -203,7 +203,7 @@ fn lifted<P: Process, O: Value, Op: Value, A: Value>(
     view: Viewer<P, O, Op, A>,
 ) -> SpecFn<P> {
     let of_step = |holds: Box<dyn Fn(View<'_, O, Op, A>) -> Option<bool> + Send + Sync>| {
-        let without_step = claim.kind != SpecKind::Sometimes;
+        let without_step = claim.mark != Mark::Sometimes;
         SpecFn::Step(Box::new(move |old: &System<P>, new: &System<P>| {
             new.forall(|i| holds(view(&old[i], &new[i])).unwrap_or(without_step))
         }))

@@ -1,16 +1,15 @@
-//! What a `Sequential` object declares to the tools: its `impl`, and the claims of its `#[spec]`.
+//! `#[spec]` on a `Sequential` object: declares its claims to the tools.
 //!
 //! Example: `#[spec] impl Lock { .. }` gets the function `Lock::__heardof_claims`, which the derive
 //! of `Lock` calls, as it does for [members](super::members).
 
-use super::{Undocumented, members, process};
+use super::{Undocumented, members};
 use heardof_syntax::Errors;
-use heardof_syntax::items::{Claim, Claims, overrides};
+use heardof_syntax::items::{Claim, Claims};
 use heardof_syntax::lower::hidden_member;
 use heardof_syntax::parse::marks::MarkKind;
 use proc_macro2::{Ident, TokenStream};
 use quote::{quote, quote_spanned};
-use syn::ItemImpl;
 use syn::ext::IdentExt;
 
 /// The expansion of `#[spec]` on an object.
@@ -36,20 +35,6 @@ pub(crate) fn expand(Claims { members, claims, .. }: &Claims, errors: &Errors) -
     }
 }
 
-/// The statement that declares `impl Sequential` for the type `of`.
-pub(crate) fn declare_implementation(of: &Ident, item: &ItemImpl) -> TokenStream {
-    let name = of.unraw().to_string();
-    let [has_advance, has_due] = ["advance", "due"].map(|method| overrides(item, method));
-    let surroundings = process::surroundings(item.impl_token.span).unwrap_or_default();
-    quote! {
-        __declarations.object(#name, ::heardof::__private::object::Implementation {
-            has_advance: #has_advance,
-            has_due: #has_due,
-            surroundings: #surroundings,
-        });
-    }
-}
-
 /// The expression `Claim { .. }`. rustc reports a wrong signature at the name of the function.
 fn declaration(owner: &Ident, claim: &Claim) -> TokenStream {
     let Claim { name, kind, references, reads_time, doc, .. } = claim;
@@ -57,7 +42,7 @@ fn declaration(owner: &Ident, claim: &Claim) -> TokenStream {
     let kind = match kind {
         MarkKind::Property => quote!(Property),
         MarkKind::Sometimes => quote!(Sometimes),
-        _ => quote!(Invariant(#private::Boundary::Phase)),
+        _ => quote!(Invariant),
     };
 
     let all = [quote!(_old), quote!(_new), quote!(_operation), quote!(_answer)];
@@ -78,7 +63,7 @@ fn declaration(owner: &Ident, claim: &Claim) -> TokenStream {
     quote! {
         #private::object::Claim {
             name: #name,
-            kind: #private::SpecKind::#kind,
+            mark: #private::object::Mark::#kind,
             subject: #private::object::Subject::ALL[#subject],
             reads_time: #reads_time,
             doc: #private::std::convert::From::from(#doc),

@@ -6,9 +6,9 @@
 //! `NoMembers`. Hidden functions are declared for the type argument `Universal`, so that a path to
 //! them needs no arguments.
 
-use super::{Undocumented, claims, names, source};
+use super::{Undocumented, names, process, source};
 use heardof_syntax::Errors;
-use heardof_syntax::items::{Helper, Members, Shape, derived_default, is_sequential};
+use heardof_syntax::items::{Helper, Members, Shape, derived_default, is_sequential, overrides};
 use heardof_syntax::lower::hidden_member;
 use heardof_syntax::mentions::Owner;
 use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
@@ -59,7 +59,7 @@ pub(crate) fn expand(
         Some(_) => "__heardof_default",
     };
     let is_object = item.trait_.as_ref().is_some_and(|(path, _)| is_sequential(path));
-    let object = is_object.then(|| claims::declare_implementation(of, item));
+    let object = is_object.then(|| declare_implementation(of, item));
     let answer = Ident::new(answer, item.self_ty.span());
     let answer = (!names.is_empty()).then(|| {
         let body = quote!(#(#lattice)* #private::std::option::Option::Some(|__declarations| { #(#offers)* #object }));
@@ -69,6 +69,20 @@ pub(crate) fn expand(
         #item
         #[allow(non_snake_case, dead_code)]
         impl #ty { #(#twins)* #answer }
+    }
+}
+
+/// The statement that declares `impl Sequential` for the type `of`.
+fn declare_implementation(of: &Ident, item: &ItemImpl) -> TokenStream {
+    let name = of.unraw().to_string();
+    let [has_advance, has_due] = ["advance", "due"].map(|method| overrides(item, method));
+    let surroundings = process::surroundings(item.impl_token.span).unwrap_or_default();
+    quote! {
+        __declarations.object(#name, ::heardof::__private::object::Implementation {
+            has_advance: #has_advance,
+            has_due: #has_due,
+            surroundings: #surroundings,
+        });
     }
 }
 

@@ -4,8 +4,8 @@
 //! An object has more operations than an algorithm has requests, so too many are thinned out and
 //! not refused.
 
-use super::{MAX_ADDED_VALUES, Widened, samples};
-use crate::options::MOST_REQUESTS;
+use crate::domain::{MAX_ADDED_VALUES, Widened, samples};
+use crate::limits::MOST_REQUESTS;
 use crate::text::Facts;
 use heardof_core::datum::leak_names;
 use heardof_core::ir::Algorithm;
