@@ -137,6 +137,9 @@ struct View<'a, O, Op, A> {
     time: u64,
 }
 
+/// A claim about steps. It has no result if the round has no step of its kind.
+type OfStep<O, Op, A> = Box<dyn Fn(View<'_, O, Op, A>) -> Option<bool> + Send + Sync>;
+
 /// Takes the states before and after a round.
 type Viewer<P, O, Op, A> = for<'a> fn(&'a P, &'a P) -> View<'a, O, Op, A>;
 
@@ -202,7 +205,7 @@ fn lifted<P: Process, O: Value, Op: Value, A: Value>(
     claim: &Claim,
     view: Viewer<P, O, Op, A>,
 ) -> SpecFn<P> {
-    let of_step = |holds: Box<dyn Fn(View<'_, O, Op, A>) -> Option<bool> + Send + Sync>| {
+    let of_step = |holds: OfStep<O, Op, A>| {
         let without_step = claim.mark != Mark::Sometimes;
         SpecFn::Step(Box::new(move |old: &System<P>, new: &System<P>| {
             new.forall(|i| holds(view(&old[i], &new[i])).unwrap_or(without_step))
