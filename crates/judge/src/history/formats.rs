@@ -1,4 +1,4 @@
-//! The format `history 1`, and Jepsen's two notations of the same records.
+//! The format `history 2`, and Jepsen's two notations of the same records.
 //!
 //! ```text
 //! {"process":0,"type":"invoke","f":"cas","value":[1,2]}
