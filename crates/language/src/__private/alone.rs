@@ -7,7 +7,7 @@ use crate::objects::Sequential;
 use heardof_macros::Data;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::SpecKind;
-use heardof_model::object::{Claim, NEVER_PANICS, ONE_OBJECT};
+use heardof_model::object::{Claim, Mark, NEVER_PANICS, ONE_OBJECT};
 use heardof_model::spec::{Source, Spec, SpecFn, Specified};
 use heardof_model::{Context, Mailbox, Outbox, Process, Round, Sort, System, Value, silent};
 use std::any::Any;
@@ -137,6 +137,9 @@ struct View<'a, O, Op, A> {
     time: u64,
 }
 
+/// A claim about steps. It has no result if the round has no step of its kind.
+type OfStep<O, Op, A> = Box<dyn Fn(View<'_, O, Op, A>) -> Option<bool> + Send + Sync>;
+
 /// Takes the states before and after a round.
 type Viewer<P, O, Op, A> = for<'a> fn(&'a P, &'a P) -> View<'a, O, Op, A>;
 
@@ -193,7 +196,7 @@ fn specs<P: Process, O: Value, Op: Value, A: Value>(view: Viewer<P, O, Op, A>) -
     O::declare(&mut declarations);
     let (Sort::Struct(name, _) | Sort::Enum(name, _)) = O::sort() else { return specs };
     for claim in declarations.claims.remove(name).unwrap_or_default() {
-        specs.push(spec(claim.name, claim.kind.clone(), lifted(&claim, view)));
+        specs.push(spec(claim.name, claim.mark.into(), lifted(&claim, view)));
     }
     specs
 }
@@ -202,8 +205,8 @@ fn lifted<P: Process, O: Value, Op: Value, A: Value>(
     claim: &Claim,
     view: Viewer<P, O, Op, A>,
 ) -> SpecFn<P> {
-    let of_step = |holds: Box<dyn Fn(View<'_, O, Op, A>) -> Option<bool> + Send + Sync>| {
-        let without_step = claim.kind != SpecKind::Sometimes;
+    let of_step = |holds: OfStep<O, Op, A>| {
+        let without_step = claim.mark != Mark::Sometimes;
         SpecFn::Step(Box::new(move |old: &System<P>, new: &System<P>| {
             new.forall(|i| holds(view(&old[i], &new[i])).unwrap_or(without_step))
         }))
