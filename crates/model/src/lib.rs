@@ -26,7 +26,6 @@ pub mod heard_of;
 pub mod ir;
 pub mod mailbox;
 mod map;
-pub mod named;
 pub mod native;
 pub mod object;
 mod parse;
@@ -56,4 +55,4 @@ pub use process::{
 pub use set::Set;
 pub use stuck::Stuck;
 pub use system::System;
-pub use value::{JoinSemilattice, OptionExt, Value, implies};
+pub use value::{JoinSemilattice, OptionExt, Value, implies, named};

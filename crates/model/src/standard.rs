@@ -10,7 +10,7 @@
 
 use crate::datum::{Datum, Sort};
 use crate::declarations::Declarations;
-use crate::named::by_name;
+use crate::value::named::by_name;
 use crate::value::{DecodeError, Value};
 use std::any::Any;
 use std::sync::Arc;

@@ -1,12 +1,13 @@
 //! What every message, input, parameter and field of a state can do; `derive(Data)` and
 //! `derive(State)` implement it.
 
+pub mod named;
 mod standard;
 
 use crate::datum::{Datum, Sort};
 use crate::declarations::Declarations;
-use crate::named::{Reader, Writer, by_name, narrowed, read_map};
 use crate::{Map, Phase, Pid, Set};
+use named::{Reader, Writer, by_name, narrowed, read_map};
 use std::any::Any;
 use std::fmt;
 use std::hash::Hash;

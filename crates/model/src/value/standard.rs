@@ -3,10 +3,10 @@
 //! Example: `vec![true]` and `[true]` are both `01 00 00 00 01`. A `BTreeSet` has the bytes of the
 //! `Set` with its elements.
 
+use super::named::{by_name, narrowed, read_map};
 use super::{DecodeError, Value, decode_sequence, encode_len, encode_sequence};
 use crate::datum::{Datum, Sort};
 use crate::declarations::Declarations;
-use crate::named::{by_name, narrowed, read_map};
 use crate::{Map, Set};
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};

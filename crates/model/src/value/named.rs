@@ -4,7 +4,7 @@
 //! Example: `Op::Acquire { owner: 7 }` calls [`Writer::composite`]. The writer finds the names in
 //! the [`Layout`] of `Op`, and asks for the fields.
 
-use crate::Value;
+use super::Value;
 use std::time::Duration;
 
 /// The names in a struct, an enum or a tuple.
