@@ -53,9 +53,12 @@ fn declaration(owner: &Ident, claim: &Claim) -> TokenStream {
     };
     let (taken, now) = (&all[..*references], quote!(_now));
     let time = reads_time.then_some(&now);
+    // With its result written out, clippy never calls the closure redundant.
     let code = quote_spanned! {name.span()=>
-        #private::alone::Code::<Self, _, _>::#form(|#(#offered,)* #now| Self::#name(#(#taken,)* #time))
-            .erased()
+        #private::alone::Code::<Self, _, _>::#form(
+            |#(#offered,)* #now| -> #private::std::primitive::bool { Self::#name(#(#taken,)* #time) }
+        )
+        .erased()
     };
 
     let (twin, name) = (hidden_member(owner, name), name.unraw().to_string());
