@@ -144,7 +144,8 @@ impl Streams {
         }
     }
 
-    /// Frees a state that could not be written, and tells its receivers. Returns the reason.
+    /// Frees a state that could not be written, and tells its receivers. Returns the reason, if it
+    /// is a failure.
     pub(crate) fn close_failed(
         &mut self,
         clients: &mut impl Network,
@@ -161,8 +162,12 @@ impl Streams {
             clients.send(sender.to, &message);
         }
         self.refusal = Some((message, now + PAUSE_AFTER_FAILURE));
+
+        // A state that is lent to a worker may have met the panic only after the offer.
+        let fault = stream.source.fault.get().and_then(|fault| fault.downcast_ref());
+        let is_failure = !matches!(fault, Some(StateFault::AwaitsVerdict));
         env.free(Some(stream));
-        Some(why)
+        is_failure.then_some(why)
     }
 
     /// Frees the states that no replica takes. Returns whether a receiver has stalled in one.
