@@ -44,6 +44,10 @@ pub fn run_timers(seed: u64, is_traced: bool) -> Coverage {
         _ => world.storm(),
     }
     world.check();
+
+    // A repaired program may execute a void command in a state that it then discards.
+    let executed = BTreeSet::from_iter(world.read_ledger(world.members()[0]).executed);
+    WITNESS.with_borrow_mut(|witness| witness.set.retain(|id, _| executed.contains(id)));
     world.await_alarms(10 * SECOND);
     world.expect_rest();
     world.oracle.borrow().coverage.clone()
@@ -162,16 +166,18 @@ impl World {
 
     /// Waits for all alarms, and returns how late the latest one was, in milliseconds.
     fn await_alarms(&mut self, patience: u64) -> u128 {
-        let have_rung = |_: &World| WITNESS.with_borrow(|it| it.rung.len() == it.set.len());
+        let have_rung =
+            |_: &World| WITNESS.with_borrow(|it| it.set.keys().all(|id| it.rung.contains_key(id)));
         assert!(self.run_until(patience, have_rung), "an alarm does not ring");
 
         WITNESS.with_borrow(|Witness { set, rung, needless_steps, .. }| {
             assert_eq!(*needless_steps, 0, "a step comes only when the state is due");
-            let lateness = rung.iter().map(|(id, places)| {
+            let lateness = set.iter().map(|(id, deadline)| {
+                let places = &rung[id];
                 // A repaired program also rings in its cache, which it then discards.
                 let is_once = places.len() == 1 || DEFECT.get() != Defect::None;
                 assert!(is_once, "alarm {id} rings once: {places:?}");
-                (places.first().expect("it has one").1 - set[id]).as_millis()
+                (places.first().expect("it has one").1 - *deadline).as_millis()
             });
             lateness.max().expect("an alarm was set")
         })
