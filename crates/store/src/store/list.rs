@@ -1,97 +1,146 @@
 //! The elements of a list, with their [footprint](super::footprint). For example, `LPOP` is
 //! `list.pop(true)`.
+//!
+//! A list shares its chunks with its copies, so a write beside a snapshot copies only one chunk.
 
 use super::footprint::Footprint;
 use std::collections::VecDeque;
-use std::ops::{Deref, Range};
+use std::ops::Range;
+use std::sync::Arc;
 
 type Bytes = Vec<u8>;
 
-/// A list keeps room for so many elements, however short it becomes.
+/// In elements. Tests reach several chunks with short lists.
+const CHUNK_LENGTH: usize = if cfg!(test) { 8 } else { 512 };
+/// A chunk keeps room for so many elements, however short it becomes.
 const MIN_CAPACITY: usize = 16;
 
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct List {
-    elements: VecDeque<Bytes>,
+    /// None is empty, and all but the first and the last are full.
+    chunks: VecDeque<Arc<VecDeque<Bytes>>>,
+    length: usize,
     bytes: usize,
 }
 
 impl List {
+    pub(super) fn len(&self) -> usize {
+        self.length
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.length == 0
+    }
+
+    pub(super) fn get(&self, at: usize) -> Option<&Bytes> {
+        let (chunk, offset) = self.locate(at);
+        self.chunks.get(chunk)?.get(offset)
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Bytes> {
+        self.chunks.iter().flat_map(|chunk| chunk.iter())
+    }
+
+    pub(super) fn range(&self, range: Range<usize>) -> impl Iterator<Item = &Bytes> {
+        range.map_while(|at| self.get(at))
+    }
+
     pub(super) fn push(&mut self, left: bool, element: Bytes) {
+        self.length += 1;
         self.bytes += element.footprint();
-        if left { self.elements.push_front(element) } else { self.elements.push_back(element) }
+
+        let end = if left { self.chunks.front_mut() } else { self.chunks.back_mut() };
+        match end.filter(|chunk| chunk.len() < CHUNK_LENGTH).map(Arc::make_mut) {
+            Some(chunk) if left => chunk.push_front(element),
+            Some(chunk) => chunk.push_back(element),
+            None if left => self.chunks.push_front(Arc::new([element].into())),
+            None => self.chunks.push_back(Arc::new([element].into())),
+        }
     }
 
     pub(super) fn pop(&mut self, left: bool) -> Option<Bytes> {
-        let element = if left { self.elements.pop_front() } else { self.elements.pop_back() }?;
+        let end = if left { 0 } else { self.chunks.len().checked_sub(1)? };
+        let chunk = Arc::make_mut(self.chunks.get_mut(end)?);
+        let element = if left { chunk.pop_front() } else { chunk.pop_back() }?;
+        self.length -= 1;
         self.bytes -= element.footprint();
-        self.release_room();
+
+        if chunk.is_empty() {
+            self.chunks.remove(end);
+        } else if chunk.capacity() > MIN_CAPACITY.max(4 * chunk.len()) {
+            chunk.shrink_to(2 * chunk.len());
+        }
         Some(element)
     }
 
     pub(super) fn insert(&mut self, at: usize, element: Bytes) {
-        self.bytes += element.footprint();
-        self.elements.insert(at, element);
+        let left = at < self.length / 2;
+        let count = if left { at } else { self.length - at };
+        let outer = Vec::from_iter((0..count).filter_map(|_| self.pop(left)));
+
+        self.push(left, element);
+        self.put_back(left, outer);
     }
 
     pub(super) fn replace(&mut self, at: usize, element: Bytes) {
+        let (chunk, offset) = self.locate(at);
+        let place = &mut Arc::make_mut(&mut self.chunks[chunk])[offset];
         self.bytes += element.footprint();
-        self.bytes -= std::mem::replace(&mut self.elements[at], element).footprint();
+        self.bytes -= std::mem::replace(place, element).footprint();
     }
 
     /// Keeps only these positions.
     pub(super) fn trim(&mut self, kept: Range<usize>) {
-        self.remove_range(kept.end..self.len());
-        self.remove_range(0..kept.start);
+        (kept.end..self.length).for_each(|_| _ = self.pop(false));
+        (0..kept.start).for_each(|_| _ = self.pop(true));
     }
 
     /// Removes the `most` elements with this value that are nearest to one end, and returns their
     /// number. It visits no element beyond the last of them.
     pub(super) fn remove_equal(&mut self, value: &[u8], left: bool, most: usize) -> usize {
-        let length = self.len();
-        let position = |k: usize| if left { k } else { length - 1 - k };
-
-        // The others move towards that end, so the removed ones gather behind them.
-        let (mut kept, mut removed) = (0, 0);
-        while kept + removed < length && removed < most {
-            let at = position(kept + removed);
-            if self.elements[at] == value {
+        let (mut kept, mut removed) = (vec![], 0);
+        while removed < most
+            && let Some(element) = self.pop(left)
+        {
+            if element == value {
                 removed += 1;
             } else {
-                self.elements.swap(position(kept), at);
-                kept += 1;
+                kept.push(element);
             }
         }
 
-        let start = if left { kept } else { length - kept - removed };
-        self.remove_range(start..start + removed);
+        self.put_back(left, kept);
         removed
     }
 
-    fn remove_range(&mut self, range: Range<usize>) {
-        self.bytes -= self.elements.drain(range).map(|it| it.footprint()).sum::<usize>();
-        self.release_room();
+    /// Returns elements that were popped in this order.
+    fn put_back(&mut self, left: bool, popped: Vec<Bytes>) {
+        popped.into_iter().rev().for_each(|element| self.push(left, element));
     }
 
-    fn release_room(&mut self) {
-        if self.elements.capacity() > MIN_CAPACITY.max(4 * self.len()) {
-            self.elements.shrink_to(2 * self.len());
+    /// The chunk of a position, and its offset there.
+    fn locate(&self, at: usize) -> (usize, usize) {
+        match at.checked_sub(self.chunks.front().map_or(0, |first| first.len())) {
+            Some(rest) => (1 + rest / CHUNK_LENGTH, rest % CHUNK_LENGTH),
+            None => (0, at),
         }
     }
 }
 
-impl Deref for List {
-    type Target = VecDeque<Bytes>;
-
-    fn deref(&self) -> &VecDeque<Bytes> {
-        &self.elements
+/// Equal lists may have other chunks.
+impl PartialEq for List {
+    fn eq(&self, other: &List) -> bool {
+        self.iter().eq(other.iter())
     }
 }
 
+impl Eq for List {}
+
 impl FromIterator<Bytes> for List {
     fn from_iter<I: IntoIterator<Item = Bytes>>(elements: I) -> List {
-        let elements = VecDeque::from_iter(elements);
-        List { bytes: elements.iter().map(Footprint::footprint).sum(), elements }
+        let mut list = List::default();
+        elements.into_iter().for_each(|element| list.push(false, element));
+        list
     }
 }
 
@@ -118,6 +167,44 @@ mod tests {
             let mut found = list("axbxcxd");
             assert_eq!(found.remove_equal(b"x", left, most), 7 - expected.len());
             assert_eq!(found, list(expected), "{left}, {most}");
+        }
+    }
+
+    #[test]
+    fn it_acts_like_one_deque_and_leaves_its_copies_alone() {
+        let (mut list, mut plain) = (List::default(), VecDeque::new());
+        for k in 0..200 * CHUNK_LENGTH {
+            let (copy, before) = (list.clone(), plain.clone());
+            let (element, at) = (vec![k as u8], k * 7919 % (plain.len() + 1));
+            match k % 11 {
+                0..3 => {
+                    list.push(true, element.clone());
+                    plain.push_front(element);
+                }
+                3..6 => {
+                    list.push(false, element.clone());
+                    plain.push_back(element);
+                }
+                6 => assert_eq!(list.pop(true), plain.pop_front()),
+                7 => assert_eq!(list.pop(false), plain.pop_back()),
+                8 => {
+                    list.insert(at, element.clone());
+                    plain.insert(at, element);
+                }
+                9 if at < plain.len() => {
+                    list.replace(at, element.clone());
+                    plain[at] = element;
+                }
+                _ if k % 97 == 0 => {
+                    list.trim(at / 2..at);
+                    plain = plain.drain(at / 2..at).collect();
+                }
+                _ => {}
+            }
+
+            assert!(copy.iter().eq(&before) && list.range(0..list.len()).eq(&plain), "step {k}");
+            assert_eq!(list.footprint(), plain.iter().map(Footprint::footprint).sum::<usize>());
+            assert_eq!(list.get(plain.len()), None);
         }
     }
 }

@@ -295,7 +295,7 @@ impl Store {
         let found = (0..length)
             .take(seen)
             .map(place)
-            .filter(|at| held.is_some_and(|held| held[*at] == value));
+            .filter(|at| held.and_then(|held| held.get(*at)).is_some_and(|it| it == value));
         let found: Vec<usize> = found.skip(rank.unsigned_abs() as usize - 1).take(wanted).collect();
         match (count, found.first()) {
             (Some(_), _) => {
