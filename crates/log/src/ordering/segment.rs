@@ -247,7 +247,13 @@ pub(crate) struct Support {
 impl Support {
     #[inline]
     pub(crate) fn includes(&self, ordering: &OrderingId) -> bool {
-        !ordering.is_algorithm() || self.preferred == *ordering || self.accepted.contains(ordering)
+        !ordering.is_algorithm() || self.lists(ordering)
+    }
+
+    /// Each turn asks several times whether a replica may vote. Slots must not pay for this search.
+    #[inline(never)]
+    fn lists(&self, ordering: &OrderingId) -> bool {
+        self.preferred == *ordering || self.accepted.contains(ordering)
     }
 
     /// Replaces an ordering by an equal one of these, with which it then compares quickly.

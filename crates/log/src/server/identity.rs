@@ -410,8 +410,6 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    #[cold]
-    #[inline(never)]
     fn rename_cluster(&mut self, node: &mut Node<SlotVoting<Batch>>) {
         let Some(charter) = self.replica.charter() else {
             return self.identity.naming = Naming::WithoutIdentity;
