@@ -26,6 +26,7 @@ pub struct Locks {
 
 #[pure]
 impl Locks {
+    #[allow(clippy::ptr_arg, reason = "the functions of an object take no `&str`")]
     fn grant(&mut self, lock: &String, token: u64, ttl: u32) -> Option<Lease> {
         let lease = Lease { token, expires: self.now + u64::from(ttl) };
         self.leases.insert(lock.clone(), lease);
