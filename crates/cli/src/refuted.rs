@@ -31,7 +31,7 @@ use heardof_prove::finite::Model;
 use heardof_prove::finite::broken::Broken;
 use heardof_prove::name::Topic;
 use heardof_prove::prove::{Proof, Verdict};
-use heardof_prove::refutation::{self, Explanation, Replay};
+use heardof_prove::refutation::{self, Explanation, Replay, Story};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -418,6 +418,15 @@ fn advice(
             command(check)
         );
     }
+    if remedy_for_rank(condition).is_some()
+        && let Some((_, check)) = found(&|kind, name| kind == ViolationKind::Liveness && name == about)
+    {
+        return format!(
+            "no rank helps, because a fair run never reaches `{about}`: repair the algorithm, or \
+             assume more; {}",
+            command(check)
+        );
+    }
     if condition.kind == ConditionKind::Liveness
         && let Some((name, check)) =
             found(&|kind, _| kind == ViolationKind::Liveness || kind == ViolationKind::Vacuous)
@@ -508,9 +517,12 @@ fn strengthening(
     if matches!(condition.topic(), Some(Topic::Consecutive { .. })) {
         return format!(
             "two good phases in a row do not reach `{about}` from this state: if it takes more, \
-             state one `#[progress]` stage for each; if no run reaches the state, strengthen the \
-             invariants. {stronger}"
+             add a `#[rank({about})]` or one `#[progress]` stage for each; if no run reaches the \
+             state, strengthen the invariants. {stronger}"
         );
+    }
+    if let Some(remedy) = remedy_for_rank(condition) {
+        return format!("{remedy}; if no run reaches the state, exclude it by an invariant");
     }
     match condition.kind {
         ConditionKind::Property => {
@@ -544,6 +556,20 @@ fn strengthening(
             "this state satisfies the invariants, but no run is known to reach it: strengthen the \
              invariants so that they exclude it. {stronger}"
         ),
+    }
+}
+
+/// How to change a rank that fails this condition.
+fn remedy_for_rank(condition: &Condition) -> Option<&'static str> {
+    match condition.topic()? {
+        Topic::NeverRises { .. } => {
+            Some("put a component that falls in this phase in front of the one that rises")
+        }
+        Topic::Falls { .. } => Some(
+            "add a component that falls in such a phase, or add the process that has to act as \
+             the last component",
+        ),
+        _ => None,
     }
 }
 
@@ -626,19 +652,9 @@ impl Refuted {
                 .join(", ")
         ));
         lines.extend(tables.iter().map(|(name, value)| format!("  {name}: {value}")));
-        lines.extend(table(&self.explanation.table).lines().map(|line| format!("    {line}")));
-        match &self.explanation.broken {
-            Ok(broken) => {
-                let doc = if self.doc.is_empty() {
-                    String::new()
-                } else {
-                    format!(", “{}”", self.doc)
-                };
-                lines.push(format!("  broken: part of `{}`{doc}", self.about));
-                lines.extend(broken.lines().iter().map(|line| format!("    {line}")));
-            }
-            Err(why) => lines
-                .push(format!("  broken: `{}`; the failing part is unknown: {why}", self.about)),
+        match &self.explanation.story {
+            Some(story) => lines.extend(told(story)),
+            None => lines.extend(self.broken_step()),
         }
         lines.push(match &self.replay {
             Replay::Same if self.is_overflow => {
@@ -653,6 +669,25 @@ impl Refuted {
         lines.extend(self.runs.iter().map(|runs| format!("  checked: {}", runs.text())));
         lines.push(format!("  what to do: {}", self.advice));
         lines.join("\n") + "\n"
+    }
+
+    /// The table of the processes, and the part of the goal that is false.
+    fn broken_step(&self) -> Vec<String> {
+        let mut lines = indented_table(&self.explanation.table);
+        match &self.explanation.broken {
+            Ok(broken) => {
+                let doc = if self.doc.is_empty() {
+                    String::new()
+                } else {
+                    format!(", “{}”", self.doc)
+                };
+                lines.push(format!("  broken: part of `{}`{doc}", self.about));
+                lines.extend(broken.lines().iter().map(|line| format!("    {line}")));
+            }
+            Err(why) => lines
+                .push(format!("  broken: `{}`; the failing part is unknown: {why}", self.about)),
+        }
+        lines
     }
 
     /// For programs.
@@ -676,7 +711,7 @@ impl Refuted {
             "about": self.about, "constants": Value::Object(constants.collect()), "processes": rows.iter().map(row).collect::<Vec<_>>(),
             "broken": self.explanation.broken.as_ref().map_or_else(|why| json!({ "unknown": why }), broken_json), "replay": replay,
             "checked": runs, "unmentioned": self.explanation.unmentioned, "unrelated": self.explanation.unrelated, "advice": self.advice,
-            "has_run": self.has_run, "is_initial": self.is_initial,
+            "has_run": self.has_run, "is_initial": self.is_initial, "story": self.explanation.story.as_ref().map(told),
         })
     }
     /// Whether a run violates the claim of the condition.
@@ -687,6 +722,20 @@ impl Refuted {
     pub(crate) fn name(&self) -> &str {
         &self.name
     }
+}
+
+fn indented_table(rows: &[Vec<String>]) -> Vec<String> {
+    table(rows).lines().map(|line| format!("    {line}")).collect()
+}
+
+fn told(story: &Story) -> Vec<String> {
+    let mut lines = vec![format!("  {}", story.summary)];
+    for episode in &story.episodes {
+        lines.push(format!("  {}:", episode.heading));
+        lines.extend(indented_table(&episode.state));
+        lines.extend(episode.rounds.iter().map(|line| format!("    {line}")));
+    }
+    lines
 }
 
 fn broken_json(broken: &Broken) -> Value {

@@ -11,6 +11,7 @@
 
 use super::arithmetic::Operation;
 use super::nested::declare_codes;
+use super::ranks::RankSymbols;
 use super::reserved::Reserved;
 pub(crate) use super::sources::Fact;
 use super::sources::Sources;
@@ -145,6 +146,7 @@ pub(super) struct World<'a> {
     pub(super) corruption: Corruption,
     pub(super) waiting: Waiting,
     pub(super) ranges: Ranges,
+    pub(super) ranks: RankSymbols,
 }
 
 /// How formulas state the coordinator.
@@ -212,6 +214,7 @@ impl<'a> World<'a> {
             corruption: Corruption::default(),
             waiting: Waiting::Block,
             ranges,
+            ranks: RankSymbols::default(),
         };
         let (state, parameters, input) =
             (world.copies[0].clone(), world.parameters.clone(), world.input.clone());
@@ -303,13 +306,15 @@ impl<'a> World<'a> {
     pub(super) fn phase(&mut self, place: Place) -> Term {
         let first = if place.start { self.terms.int(0) } else { self.number("phase", Sort::Time) };
         let later = self.terms.int(place.phases as i64);
-        self.terms.add([first, later])
+        let skipped = self.skipped(place, "phase", Sort::Time);
+        self.terms.add([first, later].into_iter().chain(skipped))
     }
     /// The number of the round at a place.
     pub(super) fn round(&mut self, place: Place) -> Term {
         let first = if place.start { self.terms.int(0) } else { self.number("round", Sort::Int) };
         let later = self.terms.int(place.copy as i64);
-        self.terms.add([first, later])
+        let skipped = self.skipped(place, "round", Sort::Int);
+        self.terms.add([first, later].into_iter().chain(skipped))
     }
 
     /// The parameters of the instance.
