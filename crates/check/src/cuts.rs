@@ -2,13 +2,13 @@
 //!
 //! Example: `limited to: inputs (u64 0..1), parameter f (usize 0..n); no run for n = 1`.
 
-use crate::domain::{Operations, self, number_of, number_sorts, visit};
+use crate::domain::{self, Operations, number_of, number_sorts, visit};
 use crate::limits::MAX_VALUES;
 use crate::options::{Options, open_fields};
 use crate::scope::{Scope, describe, ranges};
 use crate::text::Facts;
-use heardof_core::ir::objects::claims::Signature;
 use heardof_core::ir::adversary::given_request;
+use heardof_core::ir::objects::claims::Signature;
 use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::{Bounds, Datum, Sort};
 use std::collections::{BTreeMap, BTreeSet};
@@ -136,7 +136,9 @@ impl Largest<'_> {
                 && let Some(signature) = Signature::of(a)
             {
                 (domain, sort) = (Domain::Operations, signature.operation);
-                limits.extend(Operations::of(a, facts, &self.bounds).iter().flat_map(Operations::limits));
+                limits.extend(
+                    Operations::of(a, facts, &self.bounds).iter().flat_map(Operations::limits),
+                );
             }
 
             if is_used && (domain::is_cut(sort) || !limits.is_empty()) {

@@ -254,7 +254,7 @@ impl fmt::Display for Reason {
 
 /// Whether a function is checked under good phases.
 pub(crate) fn is_liveness(kind: &SpecKind) -> bool {
-    matches!(kind, SpecKind::Progress { .. } | SpecKind::Termination)
+    matches!(kind, SpecKind::Progress { .. }) || kind.is_goal()
 }
 
 /// What the passes of a check have done, by the numbers of the specification functions.
@@ -318,16 +318,18 @@ impl Coverage {
                     (None, Some(reason)) => Status::Unknown(*reason),
                     (None, None) => Status::NotReached,
                 },
-                SpecKind::RestartLimit | SpecKind::Helper => continue,
+                SpecKind::RestartLimit | SpecKind::Rank { .. } | SpecKind::Helper => continue,
                 _ if violated(&spec.name) => Status::Violated,
                 SpecKind::Initial
                 | SpecKind::Resilience
                 | SpecKind::Safety
+                | SpecKind::Fair { .. }
                 | SpecKind::Liveness { .. } => Status::Assumed,
                 SpecKind::Property
                 | SpecKind::Lemma { .. }
                 | SpecKind::Invariant(_)
                 | SpecKind::Progress { .. }
+                | SpecKind::TerminationOfEach
                 | SpecKind::Termination => match (skipped(&spec.kind), self.doubts.get(&k)) {
                     (Some(reason), _) => Status::NotCovered(reason),
                     (None, Some(reason)) => Status::Unknown(*reason),

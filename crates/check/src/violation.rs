@@ -3,8 +3,8 @@
 //! Example: a run in which two processes decide differently is a [`Violation`] of the
 //! [`ViolationKind::Property`] `agreement`.
 
-use heardof_core::Datum;
 use crate::counterexample::Counterexample;
+use heardof_core::Datum;
 use heardof_core::Pid;
 use std::fmt;
 

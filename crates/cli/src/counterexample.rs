@@ -58,7 +58,8 @@ impl<'a> Printer<'a> {
             }
             _ => v.explanation.clone(),
         };
-        let mut text = format!("\n{} `{}`: {explanation}\n", v.kind.word().to_uppercase(), v.property);
+        let mut text =
+            format!("\n{} `{}`: {explanation}\n", v.kind.word().to_uppercase(), v.property);
         text += &self.run(&v.property, &v.run, Some(v));
         if let Some(timeline) = timeline(self.entry, v) {
             text += "  the operations of the clients:\n";

@@ -563,7 +563,10 @@ fn print_report(
     seconds: f64,
 ) {
     let with = inferred.map(Inferred::summary).unwrap_or_default();
-    let witnesses = judgement.witnesses.iter().filter(|_| judgement.verdict == Verdict::Holds && !entry.machine.algorithm().is_object());
+    let witnesses = judgement
+        .witnesses
+        .iter()
+        .filter(|_| judgement.verdict == Verdict::Holds && !entry.machine.algorithm().is_object());
     let reservation = witness::reservation(witnesses);
     let scope = match (&args.only, judgement.verdict) {
         (Some(_), Verdict::Holds) => "; no verdict on the conditions that --only skipped",

@@ -7,10 +7,10 @@ pub(crate) use entry::Place;
 pub(crate) use entry::{outermost, parts, quoted, split_component};
 
 use crate::Failure;
-use heardof_core::describe::DescribeError;
 use heardof_core::declarations::Declarations;
-use heardof_core::ir::objects::{self, claims::Signature};
+use heardof_core::describe::DescribeError;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::objects::{self, claims::Signature};
 use heardof_core::value::digest_bytes;
 use heardof_core::{Described, Machine, Native, Value};
 use heardof_drivers::text::{Lazy, Text};
@@ -147,7 +147,9 @@ impl Registry {
             } else if declarations.claims.contains_key(name) {
                 match signature.describe(&declarations) {
                     Ok(object) => {
-                        let is_new = |entry: &Entry| entry.name != object.name || *entry.machine.algorithm() != object;
+                        let is_new = |entry: &Entry| {
+                            entry.name != object.name || *entry.machine.algorithm() != object
+                        };
                         if self.entries.iter().all(is_new) {
                             self.entries.push(Entry::interpreted(&object));
                         }

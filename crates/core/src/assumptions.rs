@@ -137,7 +137,9 @@ pub fn marked(typed: &Typed) -> Vec<Assumption> {
             SpecKind::Initial => (Kind::Initial, Guarantee::NotGuaranteed, " of the first states"),
             SpecKind::Safety if waits => (Kind::Safety, Guarantee::Enforced, " by waiting"),
             SpecKind::Safety => (Kind::Safety, Guarantee::NotGuaranteed, " of every round"),
-            SpecKind::Liveness { .. } => (Kind::Liveness, Guarantee::NotGuaranteed, " eventually"),
+            SpecKind::Liveness { .. } | SpecKind::Fair { .. } => {
+                (Kind::Liveness, Guarantee::NotGuaranteed, " eventually")
+            }
             _ => continue,
         };
         let statement = format!("`{}`{scope}", spec.name);

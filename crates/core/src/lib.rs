@@ -29,8 +29,8 @@ pub mod lockstep;
 pub mod machine;
 pub mod program;
 pub mod round;
-pub mod sequential;
 mod semantics;
+pub mod sequential;
 pub mod trace;
 
 pub use heardof_builtins::bugs;
@@ -43,8 +43,8 @@ pub use heardof_model::{
     phase_from_u64, phase_to_u64, silent, to, to_all,
 };
 pub use heardof_model::{
-    canonical, collections, context, datum, declarations, heard_of, mailbox, named, object, process, roles,
-    signatures, signatures_library, spec, system, value,
+    canonical, collections, context, datum, declarations, heard_of, mailbox, named, object,
+    process, roles, signatures, signatures_library, spec, system, value,
 };
 pub use machine::{Interpreted, Machine, Native};
 pub use program::{Program, TextProcess};

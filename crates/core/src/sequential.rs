@@ -75,7 +75,8 @@ impl SequentialObject {
     /// If `due` panics.
     pub fn due(&self, object: &Datum) -> Result<Option<u64>, Stuck> {
         let Some(machine) = &self.asking_due else { return Ok(None) };
-        let after = machine.update(0, &self.state(object, 0), &Mailbox::default(), &moment(None))?;
+        let after =
+            machine.update(0, &self.state(object, 0), &Mailbox::default(), &moment(None))?;
         Ok(snapshot(&after).time.filter(|time| *time != claims::NEVER))
     }
 
@@ -101,9 +102,11 @@ impl SequentialObject {
     }
 
     fn state(&self, object: &Datum, now: u64) -> Datum {
-        let fields = [("object", object.clone()), ("before", object.clone()), ("time", Datum::Nat(now))];
+        let fields =
+            [("object", object.clone()), ("before", object.clone()), ("time", Datum::Nat(now))];
         // An object without `advance` has only the first.
-        let set = |state: Datum, (name, value)| state.clone().with_field(name, value).unwrap_or(state);
+        let set =
+            |state: Datum, (name, value)| state.clone().with_field(name, value).unwrap_or(state);
         fields.into_iter().fold(self.first.clone(), set)
     }
 }

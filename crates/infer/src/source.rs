@@ -86,7 +86,9 @@ pub fn inserted(text: &str, at: Pos, source: &str) -> Result<String, SourceError
     );
     let added: String = source.lines().flat_map(|line| [indent, line, line_end]).collect();
     let before = match implementor {
-        Some(ty) => format!("{before}}}{line_end}{line_end}{indent}#[spec]{line_end}{indent}impl {ty} {{"),
+        Some(ty) => {
+            format!("{before}}}{line_end}{line_end}{indent}#[spec]{line_end}{indent}impl {ty} {{")
+        }
         None => before.trim_end().into(),
     };
     Ok(format!("{before}{line_end}{added}{indent}{after}"))

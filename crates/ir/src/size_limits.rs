@@ -89,7 +89,12 @@ impl SizeLimits {
     /// Every number below 2 to this power is allowed. `None` if every value is.
     pub fn least_bits(&self) -> Option<u32> {
         fn least(bits: &Taint<u32>) -> Option<u32> {
-            bits.whole.first().copied().into_iter().chain(bits.parts.values().filter_map(least)).min()
+            bits.whole
+                .first()
+                .copied()
+                .into_iter()
+                .chain(bits.parts.values().filter_map(least))
+                .min()
         }
         self.0.iter().filter_map(|limit| least(&limit.bits)).min()
     }

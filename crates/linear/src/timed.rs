@@ -77,7 +77,9 @@ impl Sequential for Timed<'_> {
             self.0.begin();
             let mut machine = Machine::new(self.0, calls, resolution, *budget);
             match search(calls, classes.clone(), &mut machine, budget) {
-                Decision::Refuted { near } if !machine.is_exhaustive => furthest = furthest.max(near),
+                Decision::Refuted { near } if !machine.is_exhaustive => {
+                    furthest = furthest.max(near)
+                }
                 Decision::GaveUp { at } => return Decision::GaveUp { at: furthest.max(at) },
                 decision => return decision,
             }
@@ -135,7 +137,12 @@ struct Machine<'a> {
 }
 
 impl<'a> Machine<'a> {
-    fn new(model: &'a dyn Model, calls: &'a [Call<Action>], resolution: u64, allowance: Budget) -> Self {
+    fn new(
+        model: &'a dyn Model,
+        calls: &'a [Call<Action>],
+        resolution: u64,
+        allowance: Budget,
+    ) -> Self {
         let answered = calls.iter().filter(|call| call.is_answered());
         let mut times = Vec::from_iter(answered.filter_map(|call| call.action.time));
         times.sort_unstable();
@@ -182,7 +189,9 @@ impl<'a> Machine<'a> {
         let stride = ((to - from) / self.resolution.max(1) + 1).next_power_of_two();
         self.is_exhaustive &= stride == 1 || to - from <= 1;
 
-        let later = move |time: &u64| (*time < to).then(|| (time - time % stride).saturating_add(stride).min(to));
+        let later = move |time: &u64| {
+            (*time < to).then(|| (time - time % stride).saturating_add(stride).min(to))
+        };
         std::iter::successors(Some(from), later)
     }
 
@@ -195,7 +204,8 @@ impl<'a> Machine<'a> {
         }
 
         // Earlier times come first, so an object is visited once, at the earliest.
-        let start = self.positions[position].possibilities.iter().filter(|(time, _)| *time <= limit);
+        let start =
+            self.positions[position].possibilities.iter().filter(|(time, _)| *time <= limit);
         let mut pending = BTreeSet::from_iter(start.map(|(time, object)| (*time, 0, *object)));
         let mut seen = BTreeSet::new();
         let mut found = vec![];
@@ -215,7 +225,8 @@ impl<'a> Machine<'a> {
                     break;
                 }
                 let repeats = if time == since { repeats + 1 } else { 0 };
-                let next = self.model.step(object, time, None).map(|(next, _)| (time, repeats, next));
+                let next =
+                    self.model.step(object, time, None).map(|(next, _)| (time, repeats, next));
                 pending.extend(next.filter(|(.., next)| !seen.contains(next)));
             }
         }
@@ -247,14 +258,20 @@ impl Steps for Machine<'_> {
                 if !self.affords_execution() {
                     return None;
                 }
-                let Some((next, found)) = self.model.step(object, time, Some(operation)) else { continue };
+                let Some((next, found)) = self.model.step(object, time, Some(operation)) else {
+                    continue;
+                };
                 if !is_answered || result.is_none() || result == found {
-                    earliest.entry(next).and_modify(|known| *known = time.min(*known)).or_insert(time);
+                    earliest
+                        .entry(next)
+                        .and_modify(|known| *known = time.min(*known))
+                        .or_insert(time);
                 }
             }
         }
 
-        let mut possibilities = Vec::from_iter(earliest.into_iter().map(|(object, time)| (time, object)));
+        let mut possibilities =
+            Vec::from_iter(earliest.into_iter().map(|(object, time)| (time, object)));
         possibilities.sort_unstable();
         let answered = answered + usize::from(is_answered);
         (!possibilities.is_empty()).then(|| self.number(Position { answered, possibilities }))

@@ -139,7 +139,10 @@ fn a_later_version_takes_only_a_stored_object_that_satisfies_its_claims() {
         });
         match leases {
             1 => assert_eq!(seen, Ok((1, 1))),
-            _ => assert!(seen.as_ref().is_err_and(|it| it.to_string().contains("at_most_one")), "{seen:?}"),
+            _ => assert!(
+                seen.as_ref().is_err_and(|it| it.to_string().contains("at_most_one")),
+                "{seen:?}"
+            ),
         }
     }
 }

@@ -18,8 +18,8 @@
 //! between. Functions that only the tools call are `#[inline]`, so that rustc generates their code
 //! only in a crate that uses them.
 
-mod composite;
 mod claims;
+mod composite;
 pub(crate) mod data;
 pub(crate) mod derive;
 mod members;

@@ -131,11 +131,14 @@ fn is_claim(kind: &SpecKind) -> bool {
         | SpecKind::Lemma { .. }
         | SpecKind::Invariant(_)
         | SpecKind::Progress { .. }
+        | SpecKind::TerminationOfEach
+        | SpecKind::Rank { .. }
         | SpecKind::Termination => true,
         SpecKind::Initial
         | SpecKind::Resilience
         | SpecKind::Safety
         | SpecKind::Liveness { .. }
+        | SpecKind::Fair { .. }
         | SpecKind::Sometimes
         | SpecKind::RestartLimit
         | SpecKind::Helper => false,
@@ -291,6 +294,8 @@ impl Requirements {
             Status::LeftToCheck
         } else if requirement.kind == SpecKind::Termination && !requirement.is_claim {
             Status::NotClaimed
+        } else if matches!(requirement.kind, SpecKind::TerminationOfEach | SpecKind::Rank { .. }) {
+            Status::NotCovered("the prover has no rule for it".into())
         } else if let Some(name) = first(Some(Outcome::Refuted)) {
             Status::Refuted(name.clone())
         } else if let Some(gap) = requirement.gaps.first() {

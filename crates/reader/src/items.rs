@@ -10,7 +10,8 @@ use crate::plain::Plain;
 use crate::{attributes, cfg};
 use doubts::Doubts;
 use heardof_syntax::items::{
-    self, Claim, Claims, Helper, Marked, Members, Methods, Problem, Process, Pure, Round, Shape, Spec, State,
+    self, Claim, Claims, Helper, Marked, Members, Methods, Problem, Process, Pure, Round, Shape,
+    Spec, State,
 };
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::mentions::{Mentions, Owner};
@@ -451,7 +452,10 @@ impl Items {
         let content = match attribute.as_ref().map(crate::paths::last_name).as_deref() {
             Some("process") => items::process(args, item, errors).map(Content::Process),
             Some("round") => items::round(args, item, errors).map(Content::Round),
-            Some("spec") if let Item::Impl(block) = &item && Claims::are(block) => {
+            Some("spec")
+                if let Item::Impl(block) = &item
+                    && Claims::are(block) =>
+            {
                 Ok(Claims::read(args, block.clone(), errors).map_or(Content::Other, |read| {
                     claims = Some(read.claims);
                     self.members(read.members)
@@ -462,7 +466,12 @@ impl Items {
             _ => Ok(self.pure(args, item, errors).unwrap_or(Content::Other)),
         };
         let entry = Entry::new(name, visibility, content.unwrap_or(Content::Other));
-        Rc::new(Entry { attributes: attribute.into_iter().collect(), claims, is_pure_constant, ..entry })
+        Rc::new(Entry {
+            attributes: attribute.into_iter().collect(),
+            claims,
+            is_pure_constant,
+            ..entry
+        })
     }
 
     /// The item below `#[pure]`.
@@ -497,8 +506,11 @@ impl Items {
     /// Adds an entry for each member, and returns the content of their block.
     fn members(&mut self, Members { item, helpers, .. }: Members) -> Content {
         for helper in helpers {
-            let visibility =
-                if item.trait_.is_some() { syn::parse_quote!(pub) } else { helper.item.vis.clone() };
+            let visibility = if item.trait_.is_some() {
+                syn::parse_quote!(pub)
+            } else {
+                helper.item.vis.clone()
+            };
             let entry = Entry::new(None, visibility, Content::Helper(helper));
             self.entries.push(Rc::new(Entry { owner: Some((*item.self_ty).clone()), ..entry }));
         }

@@ -131,12 +131,7 @@ fn listed(
         Some(index) => Some(files[index].text.clone()),
         None => String::from_utf8(load(path).ok()?).ok(),
     };
-    with_stack(|| {
-        Ok(paths
-            .iter()
-            .flat_map(|path| list(path, &text))
-            .collect())
-    })
+    with_stack(|| Ok(paths.iter().flat_map(|path| list(path, &text)).collect()))
 }
 
 /// The algorithms of the module `root`. There are none if anything is wrong.

@@ -94,7 +94,11 @@ impl Object {
 
     /// Reports the functions whose types are not those of `Sequential`.
     pub(crate) fn check(self, world: &World<'_>) {
-        crate::members::of_sequential(world, self.implementation.0, &self.block(world, self.implementation));
+        crate::members::of_sequential(
+            world,
+            self.implementation.0,
+            &self.block(world, self.implementation),
+        );
         let Some([object, operation, answer]) = self.sorts(world) else { return };
         let shared = |sort: &Sort| (Passing::Shared, Ty::of(sort));
         let (this, time) = ((Passing::Changing, Ty::of(&object)), (Passing::Value, Ty::of(&TIME)));
@@ -249,9 +253,11 @@ pub(crate) fn implemented(world: &World<'_>) -> Vec<Object> {
 
     let object = |implementation: Id| {
         let ty = owner(implementation)?;
-        let is_state = matches!(&world.entry(ty).content, Content::Type(it) if it.state().is_some());
+        let is_state =
+            matches!(&world.entry(ty).content, Content::Type(it) if it.state().is_some());
         let has_claims = |id: &Id| !is_state || world.entry(*id).claims.is_some();
-        let spec = everything(world).filter(is_spec).filter(has_claims).find(|id| owner(*id) == Some(ty));
+        let spec =
+            everything(world).filter(is_spec).filter(has_claims).find(|id| owner(*id) == Some(ty));
         Some(Object { ty, implementation, spec })
     };
     let blocks = Vec::from_iter(everything(world).filter(is_implementation));

@@ -14,7 +14,8 @@ use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::declarations::Declarations;
 use heardof_core::describe::{
-    Contained, DescribeError, Passage, RoundSource, SpecSource, Texts, assemble, missing_members, snake_case,
+    Contained, DescribeError, Passage, RoundSource, SpecSource, Texts, assemble, missing_members,
+    snake_case,
 };
 use heardof_core::ir::sorts::{MissingMember, SortError};
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
@@ -169,9 +170,9 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         DescribeError::Cycle { functions, at } => {
             (functions.first().cloned().unwrap_or_default(), *at)
         }
-        DescribeError::Clock { .. } | DescribeError::Missing { .. } | DescribeError::Text { .. } => {
-            (String::new(), Pos::default())
-        }
+        DescribeError::Clock { .. }
+        | DescribeError::Missing { .. }
+        | DescribeError::Text { .. } => (String::new(), Pos::default()),
     };
     let message = match &error {
         DescribeError::Sort(error) => error.message.clone(),
@@ -306,7 +307,7 @@ pub(crate) fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -
 fn marked(world: &World<'_>, module: usize, m: &Marked, problem: Option<&str>) -> SpecSource {
     SpecSource {
         name: m.sig.ident.unraw().to_string(),
-        kind: kind(world, module, &m.mark),
+        kind: kind(world, module, &m.mark, heardof_syntax::valid::takes_process(&m.sig)),
         speaks: speaks(&m.sig),
         source: passage(world, module, std::slice::from_ref(&m.text)),
         problem: problem.map(str::to_string),
@@ -338,7 +339,7 @@ fn transferable(world: &World<'_>, module: usize, process: &ItemImpl) -> Option<
 }
 
 /// The mark as the core's kind.
-fn kind(world: &World<'_>, module: usize, mark: &Mark) -> ir::SpecKind {
+fn kind(world: &World<'_>, module: usize, mark: &Mark, is_for_each: bool) -> ir::SpecKind {
     let names = |paths: &[Path]| {
         let name = |path| {
             item_at(world, module, path)
@@ -354,6 +355,9 @@ fn kind(world: &World<'_>, module: usize, mark: &Mark) -> ir::SpecKind {
         MarkKind::RestartLimit => ir::SpecKind::RestartLimit,
         MarkKind::Property => ir::SpecKind::Property,
         MarkKind::Lemma(rounds) => ir::SpecKind::Lemma { rounds: names(rounds) },
+        MarkKind::Fair(rounds) => ir::SpecKind::Fair { rounds: names(rounds), is_for_each },
+        MarkKind::Rank(goal) => ir::SpecKind::Rank { goal: goal.unraw().to_string(), is_for_each },
+        MarkKind::Termination if is_for_each => ir::SpecKind::TerminationOfEach,
         MarkKind::Termination => ir::SpecKind::Termination,
         MarkKind::Invariant => ir::SpecKind::Invariant(Boundary::Phase),
         MarkKind::Always => ir::SpecKind::Invariant(Boundary::Always),

@@ -54,7 +54,9 @@ pub struct Service<S: State, View = S> {
 /// The operations are its commands. Its queries read the object, and wrap the object's types in
 /// [`Named`](crate::Named). If the record is empty or stale, the program refuses to serve, to restore
 /// and to recover, and names the remedy.
-pub fn proved<O: Sequential<Op, A>, Op: Value, A: Value>(record: &[u8]) -> Service<Proved<O, Op, A>, O> {
+pub fn proved<O: Sequential<Op, A>, Op: Value, A: Value>(
+    record: &[u8],
+) -> Service<Proved<O, Op, A>, O> {
     Service::viewing(Proved::new(record).map_err(|why| why.to_string()), |state| state)
 }
 

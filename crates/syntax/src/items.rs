@@ -14,7 +14,8 @@ mod state;
 
 pub use claims::{Claim, Claims};
 pub use members::{
-    Members, comparisons, constant, derived_default, is_function_or_problem, is_sequential, overrides,
+    Members, comparisons, constant, derived_default, is_function_or_problem, is_sequential,
+    overrides,
 };
 pub use process::{Process, TypeParameter, bounds, process};
 pub use pure::{Helper, Methods, Pure, pure};

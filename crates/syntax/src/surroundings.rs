@@ -71,7 +71,12 @@ pub fn of_process(file: &Path, at: LineColumn, load: Load<'_>) -> Option<BTreeSe
 }
 
 /// The surroundings of all items with such a token within the last of the nested `modules`.
-fn around(is_start: &dyn Fn(&Token) -> bool, modules: &[&[Token]], file: &Path, load: Load<'_>) -> BTreeSet<String> {
+fn around(
+    is_start: &dyn Fn(&Token) -> bool,
+    modules: &[&[Token]],
+    file: &Path,
+    load: Load<'_>,
+) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for token in modules[modules.len() - 1] {
         if let Token::Group(_, inner) = token {

@@ -52,7 +52,8 @@ impl Operations {
             true => MAX_ADDED_VALUES,
             false => room.saturating_sub(within_bounds).min(MAX_SPARE_VARIANTS),
         };
-        let variants = facts.constants.pool(sort, bounds).variants(&selected, sort, wanted, &|_| true);
+        let variants =
+            facts.constants.pool(sort, bounds).variants(&selected, sort, wanted, &|_| true);
         let has_constants = !is_widened && !variants.is_empty();
 
         selected.truncate(room - variants.len().min(room / 2));
@@ -69,7 +70,8 @@ impl Operations {
             return self.selected;
         }
 
-        let after = |wait: u64| self.selected.iter().map(move |it| claims::step(wait, Some(it.clone())));
+        let after =
+            |wait: u64| self.selected.iter().map(move |it| claims::step(wait, Some(it.clone())));
         let timers = self.waits.iter().map(|wait| claims::step(*wait, None));
         // An operation may also be the first step that sees a later time.
         let late = self.waits.iter().rev().flat_map(|wait| after(*wait));
@@ -94,9 +96,10 @@ fn values(sort: &Sort, bounds: &Bounds) -> Vec<Datum> {
         Sort::Text => {
             ('a'..='z').take(bounds.values).map(|it| Datum::Text(it.to_string().into())).collect()
         }
-        Sort::Option(content) => {
-            [Datum::NONE].into_iter().chain(values(content, bounds).into_iter().map(Datum::some)).collect()
-        }
+        Sort::Option(content) => [Datum::NONE]
+            .into_iter()
+            .chain(values(content, bounds).into_iter().map(Datum::some))
+            .collect(),
         Sort::Tuple(parts) => rows(parts.iter(), bounds).into_iter().map(Datum::tuple).collect(),
         Sort::Struct(name, fields) if !sort.is_of_std() => {
             let build = |row| Datum::Struct(name, leak_names(fields), Arc::new(row));

@@ -5,10 +5,10 @@
 use crate::counterexample::run_json;
 use crate::registry::Entry;
 use heardof_check::{Assessment, Requirement};
-use heardof_core::ir::SpecKind;
-use heardof_explorer::report::stopped;
 use heardof_check::{Report, Status};
+use heardof_core::ir::SpecKind;
 use heardof_core::object::{NEVER_PANICS, ONE_OBJECT};
+use heardof_explorer::report::stopped;
 use serde_json::{Value, json};
 
 /// Adds the fields `requirements`, `bounds`, `cuts`, `exhaustive` and `stopped` to the result of

@@ -27,12 +27,18 @@ struct Step<'a> {
 
 /// The first state and the steps. An object without `advance` takes none without an operation.
 /// If the run is stuck, `fatal` is the request on which it is.
-fn steps<'a>(run: &'a Counterexample, fatal: Option<&'a Datum>) -> Option<(Snapshot<'a>, Vec<Step<'a>>)> {
+fn steps<'a>(
+    run: &'a Counterexample,
+    fatal: Option<&'a Datum>,
+) -> Option<(Snapshot<'a>, Vec<Step<'a>>)> {
     let first = Snapshot::of(run.before.first()?)?;
     let mut steps = vec![];
     let mut last = first;
     let rounds = run.rounds.iter().map(|round| {
-        (round.requests.first().and_then(Option::as_ref), round.after.first().and_then(Snapshot::of))
+        (
+            round.requests.first().and_then(Option::as_ref),
+            round.after.first().and_then(Snapshot::of),
+        )
     });
     for (request, after) in rounds.chain(run.stuck.as_ref().map(|_| (fatal, None))) {
         let (elapsed, operation) = request.map_or((0, None), split_request);
@@ -67,7 +73,12 @@ pub(super) fn text(run: &Counterexample, fatal: Option<&Datum>) -> String {
             Some(after) => changes(before, after).join(", "),
         };
         let operation = operation.map_or("timer".into(), Datum::to_string);
-        rows.push([shown(time), operation, answer.map(Datum::to_string).unwrap_or_default(), change]);
+        rows.push([
+            shown(time),
+            operation,
+            answer.map(Datum::to_string).unwrap_or_default(),
+            change,
+        ]);
     }
 
     let [times, operations, answers] =
@@ -82,8 +93,6 @@ pub(super) fn text(run: &Counterexample, fatal: Option<&Datum>) -> String {
 /// The field `operations` of `--json`.
 pub(super) fn json(run: &Counterexample, fatal: Option<&Datum>) -> Value {
     let text = |value: Option<&Datum>| value.map(Datum::to_string);
-    let one = |Step { time, operation, answer, after, .. }| {
-        json!({ "time": time, "operation": text(operation), "answer": text(answer), "object": text(after) })
-    };
+    let one = |Step { time, operation, answer, after, .. }| json!({ "time": time, "operation": text(operation), "answer": text(answer), "object": text(after) });
     steps(run, fatal).into_iter().flat_map(|(_, steps)| steps).map(one).collect()
 }

@@ -308,7 +308,10 @@ impl Inferred {
             && self.violations.is_none()
             && !self.found.conjectured.is_empty()
         {
-            let (largest, source) = (self.found.left.searched, source_of(&self.found.algorithm, &self.found.conjectured));
+            let (largest, source) = (
+                self.found.left.searched,
+                source_of(&self.found.algorithm, &self.found.conjectured),
+            );
             text += &format!(
                 "these invariants suffice in small systems of up to {largest} processes, but are \
                  NOT PROVED; a lemma may help:\n\n{source}\n"

@@ -2,8 +2,8 @@
 //!
 //! Example: `covers: every sequence of operations and timers, at any times that never go back`.
 
-use heardof_core::ir::objects::claims::{is_implicit, is_timed};
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::objects::claims::{is_implicit, is_timed};
 
 /// Whether a requirement is one that the user has written, or that the inference has found.
 pub(super) fn is_shown(algorithm: &Algorithm, requirement: &str) -> bool {

@@ -72,7 +72,8 @@ pub(crate) fn assumptions(problem: &Problem) -> String {
 pub(crate) fn requirements_by_status(entry: &Entry, judgement: &Judgement<'_>) -> String {
     let is_shown = |name: &str| super::object::is_shown(entry.machine.algorithm(), name);
     let mut groups: Vec<(String, Vec<&str>)> = vec![];
-    for (requirement, status) in judgement.requirements.iter().filter(|(it, _)| is_shown(&it.name)) {
+    for (requirement, status) in judgement.requirements.iter().filter(|(it, _)| is_shown(&it.name))
+    {
         let status = match verdict_text(judgement, requirement, status) {
             text if status.is_settled() => text,
             text => text.split(':').next().unwrap_or_default().into(),

@@ -168,7 +168,8 @@ fn record(
 /// A service needs these to tell whether the proof covers an object that another source has stored.
 fn inferred_invariants(source: &Algorithm, judged: &Algorithm) -> Vec<String> {
     let is_inferred = |spec: &&SpecText| {
-        matches!(spec.kind, SpecKind::Invariant(_)) && source.spec(&spec.name).is_none()
+        matches!(spec.kind, SpecKind::Invariant(_))
+            && source.spec(&spec.name).is_none()
             && super::object::is_shown(judged, &spec.name)
     };
     let text = |spec: &SpecText| {

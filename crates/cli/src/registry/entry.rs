@@ -295,7 +295,8 @@ impl Entry {
     pub fn cannot_run(&self) -> Option<String> {
         let a = self.machine.algorithm();
         if a.is_object() {
-            let help = "serve it with `heardof-service`, or name `Replicated<..>` in `heardof::cli!`";
+            let help =
+                "serve it with `heardof-service`, or name `Replicated<..>` in `heardof::cli!`";
             return Some(format!("{}: an object has no protocol to run; {help}", self.argument()));
         }
 

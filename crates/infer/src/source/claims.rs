@@ -61,7 +61,11 @@ mod tests {
     fn quantifiers_over_processes_go_and_the_time_becomes_a_parameter() {
         let table = [
             ("s.forall(|i| s[i].object.now <= s[i].time)", "s: &Self, now: u64", "s.now <= now"),
-            ("s.forall_pairs(|i, j| {\n    s[i].object == s[j].object\n})", "s: &Self", "(*s) == (*s)"),
+            (
+                "s.forall_pairs(|i, j| {\n    s[i].object == s[j].object\n})",
+                "s: &Self",
+                "(*s) == (*s)",
+            ),
             ("!s.exists(|i| s[i].object.a || f(s[i].object.b))", "s: &Self", "!(s.a || f(s.b))"),
         ];
         for (body, parameters, expected) in table {

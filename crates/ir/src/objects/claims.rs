@@ -22,7 +22,9 @@ use crate::describe::{
 use crate::sorts::Ty;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::text::parse_functions;
-use heardof_model::ir::{Algorithm, Boundary, Expr, ExprNode, Field, Function, Pos, Sort, Speaks, SpecKind, SpecText};
+use heardof_model::ir::{
+    Algorithm, Boundary, Expr, ExprNode, Field, Function, Pos, Sort, Speaks, SpecKind, SpecText,
+};
 use heardof_model::object::{
     Claim, Implementation, NEVER_PANICS, ONE_OBJECT, STATE, STEP, Subject,
 };
@@ -115,7 +117,8 @@ impl<'a> Signature<'a> {
         let mut request = self.operation.clone();
         if is_timed {
             fields.extend([field("time", TIME, false), field("before", self.object.clone(), true)]);
-            request = Sort::Struct(STEP, vec![("elapsed", TIME), ("operation", optional(&request))]);
+            request =
+                Sort::Struct(STEP, vec![("elapsed", TIME), ("operation", optional(&request))]);
         }
         fields.push(field("operation", optional(self.operation), true));
         fields.push(field("answer", optional(self.answer), true));
@@ -123,7 +126,10 @@ impl<'a> Signature<'a> {
         let round = RoundSource {
             name: "Step".into(),
             message: Sort::Unit,
-            source: passage(format!("(fn send (_p _ctx) (call silent)) {}", update(implementation))),
+            source: passage(format!(
+                "(fn send (_p _ctx) (call silent)) {}",
+                update(implementation)
+            )),
             doc: String::new(),
         };
         let claims = claims.iter().map(|claim| lifted(self.name(), claim, is_timed));
@@ -136,7 +142,10 @@ impl<'a> Signature<'a> {
             sources: vec![],
             specs: implicit().into_iter().chain(claims).collect(),
             generics: vec![],
-            state: Sort::Struct(STATE, fields.iter().map(|it| (it.name, it.sort.clone())).collect()),
+            state: Sort::Struct(
+                STATE,
+                fields.iter().map(|it| (it.name, it.sort.clone())).collect(),
+            ),
             fields,
             parameters: Sort::Unit,
             request,
@@ -251,7 +260,9 @@ fn update(Implementation { has_advance, has_due, .. }: Implementation) -> String
     };
 
     let if_asked = |then: &str| {
-        format!("(if (letc (pv Some ((0 step))) (method request ctx)) (block {then} (unit)) (unit))")
+        format!(
+            "(if (letc (pv Some ((0 step))) (method request ctx)) (block {then} (unit)) (unit))"
+        )
     };
     let step = match has_advance {
         true => format!(

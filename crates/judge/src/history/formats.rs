@@ -70,8 +70,9 @@ impl Record for Fields {
     }
 
     fn from_object(mut object: Object) -> Fields {
-        let [process, kind, f, key, time, log_time] = ["process", "type", "f", "key", "time", "log_time"]
-            .map(|key| object.swap_remove(key).filter(|value| !value.is_null()));
+        let [process, kind, f, key, time, log_time] =
+            ["process", "type", "f", "key", "time", "log_time"]
+                .map(|key| object.swap_remove(key).filter(|value| !value.is_null()));
         let value = object.swap_remove("value");
         let has_stray_false =
             value.is_none() && object.values().any(|it| it.as_bool() == Some(false));

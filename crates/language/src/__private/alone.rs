@@ -216,7 +216,9 @@ fn lifted<P: Process, O: Value, Op: Value, A: Value>(
                 holds(object, time)
             })
         })),
-        Code::Step(holds) => of_step(Box::new(move |it| Some(holds(it.before?, it.object, it.time)))),
+        Code::Step(holds) => {
+            of_step(Box::new(move |it| Some(holds(it.before?, it.object, it.time))))
+        }
         Code::Call(holds) => of_step(Box::new(move |it| {
             let (operation, answer) = it.call?;
             Some(holds(it.before?, it.object, operation, answer, it.time))

@@ -27,7 +27,8 @@ pub(crate) fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
         let checks = names::checks(Owner::Impl(&item), &functions, errors);
         let source = source(&functions, errors);
         let called = errors.is_empty().then(|| visit_called(direct_calls(&item, &functions)));
-        let surroundings = surroundings(item.impl_token.span).map(|lines| quote!(#[inline] fn heardof_surroundings() -> &'static str { #lines }));
+        let surroundings = surroundings(item.impl_token.span)
+            .map(|lines| quote!(#[inline] fn heardof_surroundings() -> &'static str { #lines }));
         Ok(quote! {
             #item
             #checks

@@ -41,7 +41,8 @@ pub fn check_object<O: Value, Op: Value, A: Value>(
     record: &[u8],
 ) -> Result<ProvedObject, Unproved> {
     let source = describe::<O, Op, A>()?;
-    let records = Records::parse(record).map_err(|it| unproved::<O>(Cause::Unreadable(it), None))?;
+    let records =
+        Records::parse(record).map_err(|it| unproved::<O>(Cause::Unreadable(it), None))?;
     let record = records.get(&source.name).ok_or_else(|| unproved::<O>(Cause::NotListed, None))?;
 
     let checked = record.check(&source, &Datum::Unit);

@@ -313,6 +313,7 @@ impl<'a> Eval<'_, 'a> {
             HeardOfOp::SecureKernel => Value::Set(Some(self.kernel(ho, true)?)),
             HeardOfOp::KernelBefore => Value::Set(Some(self.kernel_at(ho.place)?)),
             HeardOfOp::Uniform => Value::Scalar(self.uniform(ho)?),
+            HeardOfOp::IsCalm => Value::Scalar(self.terms().bool(true)),
             HeardOfOp::MinLen => Value::Scalar(self.least(ho)?),
             HeardOfOp::Forall | HeardOfOp::ForallPairs => over_processes(self, Quantifier::Forall)?,
             HeardOfOp::Exists => over_processes(self, Quantifier::Exists)?,

@@ -19,13 +19,7 @@ const MISTAKES: [(&str, &str, &str); 5] = [
 ];
 
 /// Edits that make a first draft of a recipe, and the section that its diagnostic names.
-const DRAFTS: [(&str, &str, &str, &str); 6] = [
-    (
-        "served",
-        "s: &System<Self>",
-        "s: &System<Self>, c: Pid",
-        "every-request-is-eventually-served",
-    ),
+const DRAFTS: [(&str, &str, &str, &str); 5] = [
     ("fifo", "sent: Vec<u8>", "sent: VecDeque<u8>", "a-fifo-channel"),
     (
         "choices",

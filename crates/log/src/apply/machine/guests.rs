@@ -30,8 +30,10 @@ struct Caller<A> {
 
 /// The version that the command requires, or why this program cannot decode it.
 pub(super) fn try_command<S: Replicated>(command: &[u8]) -> Result<u16, String> {
-    let version = |it: S::Command| S::Executor::check(&it).map(|()| S::Executor::required_version(&it));
-    let decode = || super::decode::<S>(command).map_err(|error| error.to_string()).and_then(version);
+    let version =
+        |it: S::Command| S::Executor::check(&it).map(|()| S::Executor::required_version(&it));
+    let decode =
+        || super::decode::<S>(command).map_err(|error| error.to_string()).and_then(version);
     let why = match catch_unwind(decode) {
         Ok(Ok(version)) => return Ok(version),
         Ok(Err(why)) => why,

@@ -147,7 +147,10 @@ impl<T: Composite> Variant<T> {
     #[inline]
     fn read<A: Access>(self, access: A) -> Result<T, A::Error> {
         let fields = T::LAYOUT.fields[self.number];
-        T::read_fields(self.number, &mut Source { access, fields, next: 0, defaults: self.defaults })
+        T::read_fields(
+            self.number,
+            &mut Source { access, fields, next: 0, defaults: self.defaults },
+        )
     }
 }
 

@@ -63,7 +63,10 @@ fn a_value_is_written_as_by_the_derives_of_serde() {
     like_serde(vec![Op::Clear, Op::Drop(Id(u64::MAX)), Op::Move(255, i64::MIN), put, Op::Empty {}]);
     like_serde((Nothing, (), Pair(usize::MAX, -1), [true, false], Some(7_u32)));
     like_serde([Ok(1_u16), Err(Colour::Green)]);
-    like_serde((BTreeMap::from([(Id(2), 1_u8)]), BTreeMap::from([(Colour::Red, BTreeSet::from([3_u8]))])));
+    like_serde((
+        BTreeMap::from([(Id(2), 1_u8)]),
+        BTreeMap::from([(Colour::Red, BTreeSet::from([3_u8]))]),
+    ));
     like_serde((BTreeMap::from([(true, ())]), BTreeMap::from([(-1_i32, String::new())])));
 }
 
