@@ -7,10 +7,13 @@
 //! wrong algorithm from an invariant that is too weak. Only a claim that a run violates is called
 //! refuted in the text; the others are not proved.
 
+mod ranks;
+mod steps;
+
 use crate::check::for_proof::Violations;
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::registry::Entry;
-use crate::show::{program, table};
+use crate::show::program;
 use crate::stage::{stage, times};
 use heardof_check::cuts::Cuts;
 use heardof_check::limits::Cause;
@@ -28,12 +31,12 @@ use heardof_core::machine::Machine;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
 use heardof_prove::effort::SLACK;
 use heardof_prove::finite::Model;
-use heardof_prove::finite::broken::Broken;
 use heardof_prove::name::Topic;
 use heardof_prove::prove::{Proof, Verdict};
-use heardof_prove::refutation::{self, Explanation, Replay, Story};
+use heardof_prove::refutation::{self, Explanation, Replay};
 use serde_json::{Value, json};
 use std::time::Duration;
+use steps::{broken_json, broken_step, told};
 
 /// A refuted condition, explained.
 #[derive(Clone)]
@@ -418,14 +421,9 @@ fn advice(
             command(check)
         );
     }
-    if remedy_for_rank(condition).is_some()
-        && let Some((_, check)) = found(&|kind, name| kind == ViolationKind::Liveness && name == about)
-    {
-        return format!(
-            "no rank helps, because a fair run never reaches `{about}`: repair the algorithm, or \
-             assume more; {}",
-            command(check)
-        );
+    let stall = found(&|kind, name| kind == ViolationKind::Liveness && name == about);
+    if let Some(advice) = ranks::advice(condition, stall.map(|(_, check)| check)) {
+        return advice;
     }
     if condition.kind == ConditionKind::Liveness
         && let Some((name, check)) =
@@ -521,9 +519,6 @@ fn strengthening(
              state, strengthen the invariants. {stronger}"
         );
     }
-    if let Some(remedy) = remedy_for_rank(condition) {
-        return format!("{remedy}; if no run reaches the state, exclude it by an invariant");
-    }
     match condition.kind {
         ConditionKind::Property => {
             format!(
@@ -556,20 +551,6 @@ fn strengthening(
             "this state satisfies the invariants, but no run is known to reach it: strengthen the \
              invariants so that they exclude it. {stronger}"
         ),
-    }
-}
-
-/// How to change a rank that fails this condition.
-fn remedy_for_rank(condition: &Condition) -> Option<&'static str> {
-    match condition.topic()? {
-        Topic::NeverRises { .. } => {
-            Some("put a component that falls in this phase in front of the one that rises")
-        }
-        Topic::Falls { .. } => Some(
-            "add a component that falls in such a phase, or add the process that has to act as \
-             the last component",
-        ),
-        _ => None,
     }
 }
 
@@ -652,10 +633,10 @@ impl Refuted {
                 .join(", ")
         ));
         lines.extend(tables.iter().map(|(name, value)| format!("  {name}: {value}")));
-        match &self.explanation.story {
-            Some(story) => lines.extend(told(story)),
-            None => lines.extend(self.broken_step()),
-        }
+        lines.extend(match &self.explanation.story {
+            Some(story) => told(story),
+            None => broken_step(&self.explanation, &self.about, &self.doc),
+        });
         lines.push(match &self.replay {
             Replay::Same if self.is_overflow => {
                 "  replayed: the program overflows in this round".into()
@@ -669,25 +650,6 @@ impl Refuted {
         lines.extend(self.runs.iter().map(|runs| format!("  checked: {}", runs.text())));
         lines.push(format!("  what to do: {}", self.advice));
         lines.join("\n") + "\n"
-    }
-
-    /// The table of the processes, and the part of the goal that is false.
-    fn broken_step(&self) -> Vec<String> {
-        let mut lines = indented_table(&self.explanation.table);
-        match &self.explanation.broken {
-            Ok(broken) => {
-                let doc = if self.doc.is_empty() {
-                    String::new()
-                } else {
-                    format!(", “{}”", self.doc)
-                };
-                lines.push(format!("  broken: part of `{}`{doc}", self.about));
-                lines.extend(broken.lines().iter().map(|line| format!("    {line}")));
-            }
-            Err(why) => lines
-                .push(format!("  broken: `{}`; the failing part is unknown: {why}", self.about)),
-        }
-        lines
     }
 
     /// For programs.
@@ -722,28 +684,6 @@ impl Refuted {
     pub(crate) fn name(&self) -> &str {
         &self.name
     }
-}
-
-fn indented_table(rows: &[Vec<String>]) -> Vec<String> {
-    table(rows).lines().map(|line| format!("    {line}")).collect()
-}
-
-fn told(story: &Story) -> Vec<String> {
-    let mut lines = vec![format!("  {}", story.summary)];
-    for episode in &story.episodes {
-        lines.push(format!("  {}:", episode.heading));
-        lines.extend(indented_table(&episode.state));
-        lines.extend(episode.rounds.iter().map(|line| format!("    {line}")));
-    }
-    lines
-}
-
-fn broken_json(broken: &Broken) -> Value {
-    let with = broken.with.iter().map(|(name, value)| (name.clone(), json!(value)));
-    json!({
-        "with": Value::Object(with.collect()), "premises": broken.premises, "part": broken.part, "figures": broken.figures,
-        "because": broken.because.iter().map(broken_json).collect::<Vec<_>>(), "other_choices": broken.others,
-    })
 }
 
 #[cfg(test)]

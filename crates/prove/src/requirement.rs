@@ -311,8 +311,6 @@ impl Requirements {
             Status::LeftToCheck
         } else if requirement.kind == SpecKind::Termination && !requirement.is_claim {
             Status::NotClaimed
-        } else if matches!(requirement.kind, SpecKind::TerminationOfEach | SpecKind::Rank { .. }) {
-            Status::NotCovered("the prover has no rule for it".into())
         } else if let Some(name) = first(Some(Outcome::Refuted)) {
             Status::Refuted(name.clone())
         } else if let Some(gap) = requirement.gaps.first() {

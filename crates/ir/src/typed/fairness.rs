@@ -20,6 +20,12 @@ impl Spec {
         Function { name: name.clone(), params, body }
     }
 
+    /// The parameter for the process, if it takes one, and the body as the user has written it.
+    /// `None` for a `#[native]` function.
+    pub fn written_body(&self) -> Option<(Option<&Variable>, &Expr)> {
+        self.function.body.as_ref().ok().map(|body| self.parts(body))
+    }
+
     /// Whether it has the conjunct `ho.is_calm()`. That call is `true` for every evaluator, so a
     /// tool has to exclude late messages and restarts itself.
     pub fn demands_calm(&self) -> bool {

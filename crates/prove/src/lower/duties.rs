@@ -104,12 +104,7 @@ impl<'a> Assembly<'a> {
         match &self.algorithm.specs[spec].kind {
             // A helper is a part of the function that calls it, and `#[sometimes]` is left to the
             // checker.
-            SpecKind::Helper
-            | SpecKind::Sometimes
-            | SpecKind::RestartLimit
-            | SpecKind::Fair { .. }
-            | SpecKind::Rank { .. }
-            | SpecKind::TerminationOfEach => {}
+            SpecKind::Helper | SpecKind::Sometimes | SpecKind::RestartLimit => {}
             SpecKind::Resilience => self.owe_all(spec, name, When::At(Place::HERE), &mut |all| {
                 if injected(Bug::ResilienceAssumed) { all.draft(0) } else { Draft::default() }
             }),

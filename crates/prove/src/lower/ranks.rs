@@ -225,7 +225,7 @@ impl Assembly<'_> {
             _ => eval.follows(p),
         };
         eval.assume(domain);
-        let holds = eval.written(spec, when, Some(p))?;
+        let holds = eval.as_written(spec, when, Some(p))?;
         let holds = eval.as_scalar(Pos::default(), holds)?;
 
         // The cross-check compares the instances of all processes with the function.
@@ -252,7 +252,7 @@ impl Assembly<'_> {
             let follows = eval.follows(process);
             eval.assume(follows);
         }
-        let value = eval.written(ranking.rank, When::At(place), process)?;
+        let value = eval.as_written(ranking.rank, When::At(place), process)?;
 
         let terms = &mut self.world.terms;
         let name = (ranking.symbol.as_str(), &*"'".repeat(place.copy));
@@ -284,7 +284,7 @@ impl Assembly<'_> {
 
 impl Eval<'_, '_> {
     /// The result of a function of the specification as it was written.
-    fn written(&mut self, spec: usize, when: When, process: Option<Term>) -> Lowered<Value> {
+    fn as_written(&mut self, spec: usize, when: When, process: Option<Term>) -> Lowered<Value> {
         let spec = &self.world.algorithm.specs[spec];
         let Some((parameter, body)) = spec.written_body() else {
             return trouble(Pos::default(), format!("`{}` is native", spec.name));

@@ -10,8 +10,7 @@ const PAGE: &str = "docs/book/src/recipes.md";
 const LOOPS: &str = "loops-and-collections";
 
 /// Each recipe, with a text in it and a replacement that violates its claim.
-const MISTAKES: [(&str, &str, &str); 5] = [
-    ("served", "p.queue.push(client)", "p.queue.insert(0, client)"),
+const MISTAKES: [(&str, &str, &str); 4] = [
     ("fifo", "sent.get(p.delivered.len())", "sent.last()"),
     ("lease", "2 * LEASE_TICKS", "LEASE_TICKS"),
     ("choices", "p.on_first && p.on_second", "p.on_first"),

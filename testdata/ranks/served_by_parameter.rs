@@ -1,6 +1,4 @@
-//! Recipe: every request is eventually served. A server serves one waiting client in each phase.
-//!
-//! `heardof check served.rs -n 4`
+//! A server serves one waiting client in each phase. A parameter says which client the goal is about.
 
 use heardof::prelude::*;
 
