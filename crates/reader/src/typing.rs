@@ -23,6 +23,8 @@ use heardof_syntax::items::component::{DirectCall, Form};
 use heardof_syntax::items::{Helper, bounds, is_sequential};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::builtins::{METHODS, method};
+use heardof_syntax::parse::marks::MarkKind;
+use heardof_syntax::valid::takes_process;
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Signature, TraitItem, TypeParamBound};
@@ -105,7 +107,7 @@ fn of_specification(definition: &Definition<'_, '_>) -> Vec<Body> {
     let mut bodies = vec![];
     for marked in &spec.marked {
         marked.mark.kind.rounds().iter().for_each(|round| members::round_of(definition, round));
-        let params = match speaks(&marked.sig) {
+        let mut params = match speaks(&marked.sig) {
             Speaks::State => vec![Ty::System],
             Speaks::Step => vec![Ty::System, Ty::System],
             Speaks::Heard => vec![Ty::HeardOf],
@@ -113,8 +115,21 @@ fn of_specification(definition: &Definition<'_, '_>) -> Vec<Body> {
             Speaks::HeardTwice => vec![Ty::HeardOf, Ty::HeardOf],
             Speaks::Size => vec![Ty::Nat, Ty::of(&view.parameters)],
         };
-        let passing = |ty: Ty| (if ty == Ty::Nat { Passing::Value } else { Passing::Shared }, ty);
-        let wanted = Head { params: params.into_iter().map(passing).collect(), result: Ty::Bool };
+        params.extend(takes_process(&marked.sig).then_some(Ty::Pid));
+        let passing = |ty: Ty| match ty {
+            Ty::Nat | Ty::Pid => (Passing::Value, ty),
+            _ => (Passing::Shared, ty),
+        };
+
+        // The typed program decides which types a rank may have.
+        let result = match marked.mark.kind {
+            MarkKind::Rank(_) => match Head::of(definition.world, &marked.sig, &view.scope) {
+                Some(head) => head.result,
+                None => continue,
+            },
+            _ => Ty::Bool,
+        };
+        let wanted = Head { params: params.into_iter().map(passing).collect(), result };
         bodies.extend(function(
             definition,
             definition.spec,
