@@ -33,6 +33,7 @@ pub mod compiled;
 pub mod composed;
 pub mod diagrams;
 mod dice;
+pub mod fair_loops;
 pub mod features;
 mod generate;
 mod grammar;

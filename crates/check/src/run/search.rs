@@ -26,7 +26,7 @@ mod weights;
 
 use super::assemble::engine_note;
 use super::batch::Batch;
-use super::{LeftOut, Monitor, Report, Sweep, assessment, facts, smallest_of_each};
+use super::{LeftOut, Monitor, Report, Sweep, assessment, facts, loops, smallest_of_each};
 use crate::coordinators::explored_machine;
 use crate::limits::{Cause, Incomplete, Limit};
 use crate::note::Note;
@@ -277,7 +277,14 @@ fn search_batch<'a>(
         probed += completion::complete_liveness(&mut schedule, end, search.work);
     }
     end = schedule.is_over().filter(|_| is_open).unwrap_or(end);
-    let mut assessment = conclusion(&schedule, end);
+    let mut sweep = concluded(&schedule, end);
+    if search.max_phases.is_none() && !search.is_probe {
+        loops::decide(batch, &mut sweep, loops::Effort::Work(search.work / 2))?;
+        if end != End::Violation && !sweep.violations.is_empty() {
+            (end, schedule.origin) = (End::Violation, Origin::Search);
+        }
+    }
+    let mut assessment = assessment(schedule.batch, sweep);
     add_safety_verdicts(&schedule, &mut assessment);
     assessment.cuts.probes = probes;
     let narrower = schedule.tracks.iter().filter(|track| !track.is_full());
@@ -462,9 +469,13 @@ fn combined(schedule: &Schedule<'_>, counted: &dyn Fn(&Track) -> bool) -> Assess
     assessment(schedule.batch, sweep)
 }
 
+fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
+    assessment(schedule.batch, concluded(schedule, end))
+}
+
 /// The verdict rests on the default sizes that have at least their default phases. Another level
 /// counts unless it leaves more undecided.
-fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
+fn concluded(schedule: &Schedule<'_>, end: End) -> Sweep {
     let Schedule { batch, violations, .. } = schedule;
     let tracks = schedule.full_tracks();
     let is_core = |track: &Track| track.is_default && track.ladder.has_base();
@@ -530,7 +541,7 @@ fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
     }
     if end == End::Violation {
         sweep.ended_early = missing.is_some();
-        return assessment(*batch, sweep);
+        return sweep;
     }
     sweep.incomplete = missing.map(|track| Incomplete { n: track.n, cause: cause(track) });
     for track in
@@ -541,5 +552,5 @@ fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
     if let End::Limit(limit) = end {
         sweep.notes.push(format!("the {limit} ended the search before its budget was spent"));
     }
-    assessment(*batch, sweep)
+    sweep
 }
