@@ -65,7 +65,10 @@ fn a_loop_is_shown_with_its_events() {
     let assessment = assessed(&source("quiet_moment_bug"), 3, 2);
     let violation = &assessment.report.violations[0];
     let start = violation.loop_start.expect("it has a loop");
-    assert_eq!(violation.run.states_before(start), violation.run.states_before(violation.run.rounds.len()));
+    assert_eq!(
+        violation.run.states_before(start),
+        violation.run.states_before(violation.run.rounds.len())
+    );
     for p in [1, 2] {
         assert!(violation.explanation.contains(&format!("`reads_end(p{p})` in round")));
         assert!(violation.run.rounds[start..].iter().any(|round| round.coins[p] == Some(true)));
@@ -74,7 +77,8 @@ fn a_loop_is_shown_with_its_events() {
 
 #[test]
 fn each_event_happens_by_itself() {
-    let link = "#[fair] pub fn link(ho: &HeardOf<Self>, p: Pid) -> bool { ho.of(p).len() == ho.n() }";
+    let link =
+        "#[fair] pub fn link(ho: &HeardOf<Self>, p: Pid) -> bool { ho.of(p).len() == ho.n() }";
     let chosen = "#[fair] pub fn chosen(_: &System<Self>, new: &System<Self>, p: Pid) -> bool { new[p].k == 1 }";
     let choice = "p.done |= p.k == 1; p.k = ctx.choose_from(&Set::from([0, 1])).unwrap_or(0);";
     for (update, specs, expected) in [
@@ -132,12 +136,19 @@ fn assumptions_that_hide_a_stall_are_reported() {
 
     let wish = "#[fair] pub fn wish(s: &System<Self>, p: Pid) -> bool { s[p].done }";
     let update = "if p.k == 0 { p.k = 1; p.done = ctx.coin(); }";
-    let assessment = Sketch { fields: COUNTER, update, specs: &[wish, EACH], ..BASE }.assess(&with(1));
+    let assessment =
+        Sketch { fields: COUNTER, update, specs: &[wish, EACH], ..BASE }.assess(&with(1));
     assert_eq!(goal(&assessment), Status::Unknown(Reason::NoFairRun));
 
     let assessment = assessed(&source("assumed_away"), 2, 2);
     assert_eq!(goal(&assessment), Status::Holds);
-    assert!(assessment.report.notes.iter().any(|it| it.contains("`fair_choice` reads the state: `waiting`")));
+    assert!(
+        assessment
+            .report
+            .notes
+            .iter()
+            .any(|it| it.contains("`fair_choice` reads the state: `waiting`"))
+    );
 }
 
 #[test]

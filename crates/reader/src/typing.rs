@@ -107,7 +107,7 @@ fn of_specification(definition: &Definition<'_, '_>) -> Vec<Body> {
     let mut bodies = vec![];
     for marked in &spec.marked {
         marked.mark.kind.rounds().iter().for_each(|round| members::round_of(definition, round));
-        let mut params = match speaks(&marked.sig) {
+        let params = match speaks(&marked.sig) {
             Speaks::State => vec![Ty::System],
             Speaks::Step => vec![Ty::System, Ty::System],
             Speaks::Heard => vec![Ty::HeardOf],
@@ -115,11 +115,8 @@ fn of_specification(definition: &Definition<'_, '_>) -> Vec<Body> {
             Speaks::HeardTwice => vec![Ty::HeardOf, Ty::HeardOf],
             Speaks::Size => vec![Ty::Nat, Ty::of(&view.parameters)],
         };
-        params.extend(takes_process(&marked.sig).then_some(Ty::Pid));
-        let passing = |ty: Ty| match ty {
-            Ty::Nat | Ty::Pid => (Passing::Value, ty),
-            _ => (Passing::Shared, ty),
-        };
+        let passing = |ty: Ty| (if ty == Ty::Nat { Passing::Value } else { Passing::Shared }, ty);
+        let process = takes_process(&marked.sig).then_some((Passing::Value, Ty::Pid));
 
         // The typed program decides which types a rank may have.
         let result = match marked.mark.kind {
@@ -129,7 +126,8 @@ fn of_specification(definition: &Definition<'_, '_>) -> Vec<Body> {
             },
             _ => Ty::Bool,
         };
-        let wanted = Head { params: params.into_iter().map(passing).collect(), result };
+        let wanted =
+            Head { params: params.into_iter().map(passing).chain(process).collect(), result };
         bodies.extend(function(
             definition,
             definition.spec,

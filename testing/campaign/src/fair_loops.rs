@@ -71,7 +71,8 @@ pub fn plain(machine: &dyn Machine, n: usize) -> Option<BTreeMap<String, bool>> 
 
     let mut verdicts = BTreeMap::new();
     for goal in conditions.iter().filter(|it| it.spec.kind.is_goal()) {
-        let is_open = |state: &&State| !goal.holds(program, Subject::State(&search.system(state, 0)));
+        let is_open =
+            |state: &&State| !goal.holds(program, Subject::State(&search.system(state, 0)));
         let has_loop = search.has_fair_loop(&phases, phases.keys().filter(is_open).collect());
         *verdicts.entry(goal.spec.name.clone()).or_default() |= has_loop;
     }
@@ -81,8 +82,10 @@ pub fn plain(machine: &dyn Machine, n: usize) -> Option<BTreeMap<String, bool>> 
 fn conditions(program: &Program, n: usize) -> Vec<Condition<'_>> {
     let mut all = vec![];
     for spec in &program.typed().specs {
-        let is_predicate =
-            matches!(spec.kind, SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Fair { .. });
+        let is_predicate = matches!(
+            spec.kind,
+            SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Fair { .. }
+        );
         if !is_predicate && !spec.kind.is_goal() {
             continue;
         }
@@ -90,7 +93,8 @@ fn conditions(program: &Program, n: usize) -> Vec<Condition<'_>> {
         let written = spec.written();
         let (subjects, values) = written.params.split_at(spec.function.params.len());
         let body = written.body.as_ref().expect("it is not native");
-        let processes = if values.is_empty() { vec![None] } else { Pid::all(n).map(Some).collect() };
+        let processes =
+            if values.is_empty() { vec![None] } else { Pid::all(n).map(Some).collect() };
         all.extend(processes.into_iter().map(|process| {
             let code = Fragment::new(program, spec.speaks, subjects, values, body);
             Condition { spec, process, code }
@@ -123,8 +127,13 @@ impl Search<'_> {
         for k in 0..self.machine.algorithm().rounds.len() {
             let mut rounds = BTreeMap::new();
             for (state, held) in std::mem::take(&mut outcomes) {
-                for (next, holds) in &*rounds.entry(state).or_insert_with_key(|it| self.round(it, k)) {
-                    outcomes.insert((next.clone(), held.iter().zip(holds).map(|(a, b)| a & b).collect()));
+                for (next, holds) in
+                    &*rounds.entry(state).or_insert_with_key(|it| self.round(it, k))
+                {
+                    outcomes.insert((
+                        next.clone(),
+                        held.iter().zip(holds).map(|(a, b)| a & b).collect(),
+                    ));
                 }
             }
         }
@@ -145,10 +154,15 @@ impl Search<'_> {
                 Act::new(heard, bits >> n & 1 == 1, None)
             };
             let mut acts = Vec::from_iter((0..n).map(act));
-            let next = round.execute(&mut acts, &Set::from_iter(Pid::all(n))).expect("the round ends");
+            let next =
+                round.execute(&mut acts, &Set::from_iter(Pid::all(n))).expect("the round ends");
 
             let new = self.system(&next, k + 1);
-            let mut heard = HeardOfData::benign(acts.iter().map(|it| it.heard.clone()).collect(), k, Datum::Unit);
+            let mut heard = HeardOfData::benign(
+                acts.iter().map(|it| it.heard.clone()).collect(),
+                k,
+                Datum::Unit,
+            );
             heard.coins = acts.iter().map(|it| it.coin).collect();
             let holds = |condition: &Condition<'_>| {
                 let subject = match condition.spec.speaks {
@@ -169,7 +183,9 @@ impl Search<'_> {
         phases: &'s BTreeMap<State, BTreeSet<Outcome>>,
         mut states: BTreeSet<&'s State>,
     ) -> bool {
-        let is_lasting = |kind: &SpecKind| matches!(kind, SpecKind::Liveness { stage: Some(EVENTUALLY_ALWAYS), .. });
+        let is_lasting = |kind: &SpecKind| {
+            matches!(kind, SpecKind::Liveness { stage: Some(EVENTUALLY_ALWAYS), .. })
+        };
         // `None` is the good phase.
         let is_fair = |k: &usize| matches!(self.conditions[*k].spec.kind, SpecKind::Fair { .. });
         let events = (0..self.conditions.len()).filter(is_fair).map(Some).chain([None]);
@@ -185,9 +201,12 @@ impl Search<'_> {
                 loop {
                     let leads = |(next, held): &Outcome| {
                         self.all_held(held, is_lasting)
-                            && (reaching.contains(next) || states.contains(next) && happens(event, held))
+                            && (reaching.contains(next)
+                                || states.contains(next) && happens(event, held))
                     };
-                    let more = BTreeSet::from_iter(states.iter().copied().filter(|it| phases[*it].iter().any(leads)));
+                    let more = BTreeSet::from_iter(
+                        states.iter().copied().filter(|it| phases[*it].iter().any(leads)),
+                    );
                     if more == reaching {
                         break;
                     }

@@ -5,7 +5,6 @@
 //! Example: `#[fair] fn f(ho, p) { ho.coin(p) }` becomes `fn f(ho) { ho.forall(|p| ho.coin(p)) }`.
 
 use crate::components::substitution::template;
-use heardof_model::ir::ascription::{Ascription, Mark, Subject};
 use heardof_model::ir::{Expr, ExprNode, Pat, Speaks, SpecKind, SpecText};
 
 /// `spec` with its process quantified, and with a rank computed but not returned.
@@ -21,7 +20,6 @@ pub(super) fn wrapped(mut spec: SpecText) -> SpecText {
     }
 
     if let Some(process) = process {
-        forget_parameter(body, function.params.len());
         let domain = &mut function.params[usize::from(spec.speaks == Speaks::StateHeard)];
         if domain == "_" {
             *domain = "$domain".into();
@@ -31,17 +29,4 @@ pub(super) fn wrapped(mut spec: SpecText) -> SpecText {
         *body = Expr { at, ..template(&text, &[body]) };
     }
     spec
-}
-
-/// Removes what `body` says about the type of the parameter at `position`.
-fn forget_parameter(body: &mut Expr, position: usize) {
-    while let ExprNode::Ascribe(
-        Ascription::Type(Subject::Parameter(k), _) | Ascription::Mark(Mark::Opaque(k)),
-        inner,
-    ) = &body.node
-        && *k == position
-    {
-        *body = Expr::clone(inner);
-    }
-    body.children_mut().into_iter().for_each(|child| forget_parameter(child, position));
 }
