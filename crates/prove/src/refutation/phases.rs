@@ -70,7 +70,8 @@ pub(super) fn story(
 pub(super) fn is_of_source(reader: Reader<'_>, name: &str) -> bool {
     let role = reader.terms.find(name).map(|fun| reader.terms.symbol(fun).role);
     let is_of_argument = name == GOAL_PROCESS || name.starts_with(RANK_SYMBOL);
-    !is_of_argument && !name.contains('′') && role != Some(Role::Aggregate)
+    let is_computed = role == Some(Role::Aggregate) || name.starts_with("min_len");
+    !is_of_argument && !is_computed && !name.contains('′')
 }
 
 struct Teller<'a> {
@@ -95,7 +96,7 @@ impl Teller<'_> {
         let episode = |(number, phase): (usize, String)| {
             let first = number * PHASES_PER_EVENT;
             let effect = match self.rank(ranking, first + 1) {
-                after if after == value => "leaves it".into(),
+                after if after == value => "does not change it".into(),
                 after => format!("raises it to {after}"),
             };
             self.episode(format!("from this state, {phase} {effect}"), first, 1)
