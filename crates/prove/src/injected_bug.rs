@@ -22,8 +22,8 @@ heardof_core::bugs! {
     RankMayRise "rank-may-rise",
     /// All fair events are assumed to happen in the same phase.
     EventsCoincide "events-coincide",
-    /// A rank that stays the same counts as fallen.
-    RankMayStay "rank-may-stay",
+    /// Only the first component of a rank must not rise.
+    OnlyFirstComponent "only-first-component",
     /// The number of a phase stands in the place of a count.
     PhaseIsCount "phase-is-count",
     /// The axiom of `ranked` also covers a negative rank, which `len() - 1` is for an empty mailbox

@@ -211,7 +211,7 @@ fn main() -> ExitCode {
 /// none is injected.
 fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, String> {
     use check::Bug::{ImageLosesMessage, OrderIgnored, ProjectionTooCoarse, UnionDropsNode};
-    use prove::Bug::{EventsCoincide, RankMayRise, RankMayStay};
+    use prove::Bug::{EventsCoincide, OnlyFirstComponent, RankMayRise};
 
     injected.inject();
     let known = KnownSeed::of(Subject::Tools, injected.name());
@@ -225,7 +225,7 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
             let compare = |seed| diagrams::compare_source(&diagrams::source(seed)).err();
             hunt_difference(first, most, "diagrams change a result", compare)
         }
-        Injected::Prove(RankMayRise | EventsCoincide | RankMayStay) => {
+        Injected::Prove(RankMayRise | EventsCoincide | OnlyFirstComponent) => {
             let compare = |seed| {
                 let settings = features::prover_settings().expect("the judge has found the solver");
                 ranked::compare(&ranked::source(seed), &settings).err().map(|why| why.details)

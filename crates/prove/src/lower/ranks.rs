@@ -5,7 +5,7 @@
 //!
 //! - `liveness/never_rises/GOAL`: no such phase raises the rank.
 //! - `liveness/falls/GOAL`: of several such phases, one for each event, that start with the same
-//!   rank, one lowers it. So each value of the rank has an event that lowers it from every state.
+//!   rank, one changes it. So each value of the rank has an event that lowers it from every state.
 //!
 //! Worked example: with two events and one round, `falls` has the steps from copy 0 to 1 and from
 //! copy 2 to 3. Nothing relates copy 1 to copy 2, and any number of phases lies between them.
@@ -15,11 +15,12 @@ use super::dependencies::Basis;
 use super::eval::{Eval, trouble};
 use super::sources::Source;
 use super::symbols::{Declared, Symbols};
-use super::value::{Value, at_most, equal, less};
+use super::value::{Value, at_most, equal};
 use super::world::{Fact, Lowered, Place, Provenance, Trouble, World};
 use crate::condition::ConditionKind;
 use crate::eliminate::eliminate;
 use crate::injected_bug::{Bug, injected};
+use crate::keys;
 use crate::name::Topic;
 use crate::origin::Origin;
 use crate::ranking::{Actor, Event, GOAL_PROCESS, PHASES_PER_EVENT, Ranking, has_rank};
@@ -28,6 +29,7 @@ use crate::term::{Fun, Role, Sort, Term, Terms};
 use heardof_core::Sort as Data;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{EVENTUALLY_ALWAYS, Pos, Speaks};
+use heardof_core::typed::Effects;
 use std::collections::BTreeMap;
 
 /// The symbols of ranking arguments, declared when they are first spoken of.
@@ -35,8 +37,8 @@ use std::collections::BTreeMap;
 pub(super) struct RankSymbols {
     /// The process that a goal takes.
     pub(super) process: Option<Fun>,
-    /// By the index of a rank and the copy of the state.
-    pub(super) values: BTreeMap<(usize, usize), Symbols>,
+    /// By the index of a rank and the copy of the state, each with its definition.
+    pub(super) values: BTreeMap<(usize, usize), (Symbols, Term)>,
     /// How many phases or rounds the formulas leave out before the phase of an event, by its number
     /// and the unit.
     pub(super) skipped: BTreeMap<(usize, &'static str), Fun>,
@@ -56,12 +58,9 @@ impl Assembly<'_> {
         let claim = self.name(ranking.goal);
         self.claimed.insert(ranking.rank);
 
-        // Without events, `falls` is about every lasting phase and implies this condition.
-        if !ranking.events.is_empty() && !injected(Bug::RankMayRise) {
-            let mut draft = self.before(0);
-            let goal = self.never_rises(&mut draft, ranking);
-            self.conclude(ranking, Topic::NeverRises { claim }, &draft, goal);
-        }
+        let mut draft = self.before(0);
+        let goal = self.never_rises(&mut draft, ranking);
+        self.conclude(ranking, Topic::NeverRises { claim }, &draft, goal);
 
         let mut draft = self.before(0);
         let goal = self.falls(&mut draft, ranking);
@@ -69,21 +68,34 @@ impl Assembly<'_> {
     }
 
     fn conclude(&mut self, ranking: &Ranking, topic: Topic, draft: &Draft, goal: Lowered<Term>) {
-        // A counterexample is explained as a whole, so the goal is not split.
+        // The cross-check compares its parts: the goal and the facts that define the rank.
         let goal = goal.map(|goal| self.world.terms.renamed(goal));
-        self.world.sources.merged.extend(goal.as_ref().ok());
+        self.world.sources.guarded.extend(goal.as_ref().ok());
 
         let (subject, function) = (Subject::Spec(ranking.goal), self.name(ranking.rank));
         self.prove(subject, topic, ConditionKind::Liveness, draft, goal, function);
     }
 
+    /// A conjunct for each component: it does not rise unless an earlier one changes.
     fn never_rises(&mut self, draft: &mut Draft, ranking: &Ranking) -> Lowered<Term> {
-        let Phase { reaches_goal, before, after } = self.assume_phase(draft, ranking, 0, &[])?;
+        let events = if injected(Bug::RankMayRise) { ranking.events.as_slice() } else { &[] };
+        let Phase { reaches_goal, before, after } = self.assume_phase(draft, ranking, 0, events)?;
+
         let terms = &mut self.world.terms;
-        let is_kept = at_most(terms, &after, &before).map_err(misfit)?;
-        Ok(terms.or([reaches_goal, is_kept]))
+        let (mut excuses, mut conjuncts) = (vec![reaches_goal], vec![]);
+        for (old, new) in components(&before).into_iter().zip(components(&after)) {
+            let is_kept = at_most(terms, new, old).map_err(misfit)?;
+            conjuncts.push(terms.or(excuses.iter().copied().chain([is_kept])));
+            let is_same = equal(terms, new, old).map_err(misfit)?;
+            excuses.push(terms.not(is_same));
+        }
+        if injected(Bug::OnlyFirstComponent) {
+            conjuncts.truncate(1);
+        }
+        Ok(terms.and(conjuncts))
     }
 
+    /// The rank never rises, so it falls unless all boundaries have the same.
     fn falls(&mut self, draft: &mut Draft, ranking: &Ranking) -> Lowered<Term> {
         let mut phases = Vec::from_iter(ranking.events.chunks(1));
         if phases.is_empty() || injected(Bug::EventsCoincide) {
@@ -96,13 +108,10 @@ impl Assembly<'_> {
             let Phase { reaches_goal, before, after } =
                 self.assume_phase(draft, ranking, number, events)?;
 
-            let terms = &mut self.world.terms;
-            let compare = if injected(Bug::RankMayStay) { at_most } else { less };
-            let is_lower = compare(terms, &after, &before).map_err(misfit)?;
-            cases.extend([reaches_goal, is_lower]);
-            if number > 0 {
-                let is_same = equal(terms, &before, &first).map_err(misfit)?;
-                cases.push(terms.not(is_same));
+            cases.push(reaches_goal);
+            for rank in [before, after].iter().filter(|rank| **rank != first) {
+                let is_same = equal(&mut self.world.terms, rank, &first).map_err(misfit)?;
+                cases.push(self.world.terms.not(is_same));
             }
         }
         Ok(self.world.terms.or(cases))
@@ -125,6 +134,9 @@ impl Assembly<'_> {
             let (step, place) = (first + k, self.world.before_round(k, first + k));
             self.assume_specs(draft, Origin::Invariant, &self.invariants(k), place);
             self.assume_signatures(draft, step);
+            if k > 0 {
+                self.mention_places(draft, ranking, place)?;
+            }
             self.assume_round(draft, k, step, &self.good(EVENTUALLY_ALWAYS, k))?;
             self.assume_lemmas(draft, k, step);
             for event in events {
@@ -147,6 +159,23 @@ impl Assembly<'_> {
         let reaches_goal = self.world.terms.or(goals);
         let (before, after) = (self.rank(ranking, start)?, self.rank(ranking, end)?);
         Ok(Phase { reaches_goal, before, after })
+    }
+
+    /// Defines the rank between two rounds if it searches a collection. The engine then has a term
+    /// for the place that it finds there, and need not carry a key through several rounds.
+    fn mention_places(&mut self, draft: &mut Draft, ranking: &Ranking, place: Place) -> Lowered<()> {
+        let first = [self.definition(ranking, Place::HERE)?];
+        let terms = &self.world.terms;
+        let is_computed = |symbol: &Fun| terms.symbol(*symbol).role == Role::Aggregate;
+        let searches = keys::occur(terms, &first) && terms.occurring(&first).iter().any(is_computed);
+
+        // The cross-check compares a fact in every round, and only whole phases keep the time right.
+        let time = Effects::ROUND | Effects::PHASE | Effects::COORDINATOR;
+        if searches && !self.algorithm.specs[ranking.rank].function.effects().intersects(time) {
+            let formula = self.definition(ranking, place)?;
+            draft.assume(Origin::Axiom(&ranking.symbol), Basis::Definition, formula);
+        }
+        Ok(())
     }
 
     /// Assumes what an event says of round `k`, executed as step `step`.
@@ -239,11 +268,18 @@ impl Assembly<'_> {
         Ok(eliminate(terms, instance))
     }
 
-    /// The rank at a boundary of phases, as symbols that a fact defines.
+    /// The rank at a place, as symbols.
     fn rank(&mut self, ranking: &Ranking, place: Place) -> Lowered<Value> {
+        self.definition(ranking, place)?;
+        let (symbols, _) = &self.world.ranks.values[&(ranking.rank, place.copy)];
+        Ok(symbols.at(&mut self.world.terms, &[]))
+    }
+
+    /// The fact that defines these symbols.
+    fn definition(&mut self, ranking: &Ranking, place: Place) -> Lowered<Term> {
         let key = (ranking.rank, place.copy);
-        if let Some(symbols) = self.world.ranks.values.get(&key) {
-            return Ok(symbols.at(&mut self.world.terms, &[]));
+        if let Some((_, formula)) = self.world.ranks.values.get(&key) {
+            return Ok(*formula);
         }
 
         let process = self.process_of(ranking.rank);
@@ -274,11 +310,11 @@ impl Assembly<'_> {
             leaves.push(leaf);
             leaf
         });
-        let label = Origin::Axiom(self.algorithm.specs[ranking.rank].name.as_str()).to_string();
+        let label = Origin::Axiom(&ranking.symbol).to_string();
         let fact = |about| Fact { about, label: label.clone(), formula };
         self.world.facts.extend(terms.occurring(&leaves).into_iter().map(fact));
-        self.world.ranks.values.insert(key, symbols);
-        Ok(named)
+        self.world.ranks.values.insert(key, (symbols, formula));
+        Ok(formula)
     }
 }
 
@@ -320,6 +356,14 @@ impl World<'_> {
             self.ranks.skipped.insert((event, unit), symbol);
         }
         Some(self.terms.constant(self.ranks.skipped[&(event, unit)]))
+    }
+}
+
+/// The parts of a rank in the order in which they are compared.
+fn components(rank: &Value) -> Vec<&Value> {
+    match rank {
+        Value::Tuple(items) => items.iter().flat_map(components).collect(),
+        _ => vec![rank],
     }
 }
 

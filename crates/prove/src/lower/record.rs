@@ -160,7 +160,7 @@ impl World<'_> {
         for (&(round, step), symbols) in &self.corruption.forged {
             parts(Whole::Forged { round, step }, symbols);
         }
-        for (&(spec, copy), symbols) in &self.ranks.values {
+        for (&(spec, copy), (symbols, _)) in &self.ranks.values {
             parts(Whole::Rank { spec, copy }, symbols);
         }
         meanings.extend(self.ranks.skipped.values().map(|fun| (*fun, Meaning::Skipped)));

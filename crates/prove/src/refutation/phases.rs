@@ -94,12 +94,8 @@ impl Teller<'_> {
     fn stall(&self, ranking: &Ranking) -> Story {
         let (rank, value) = (&self.algorithm.specs[ranking.rank].name, self.rank(ranking, 0));
         let episode = |(number, phase): (usize, String)| {
-            let first = number * PHASES_PER_EVENT;
-            let effect = match self.rank(ranking, first + 1) {
-                after if after == value => "does not change it".into(),
-                after => format!("raises it to {after}"),
-            };
-            self.episode(format!("from this state, {phase} {effect}"), first, 1)
+            let heading = format!("from this state, {phase} does not change it");
+            self.episode(heading, number * PHASES_PER_EVENT, 1)
         };
 
         let goal = self.goal(ranking);
