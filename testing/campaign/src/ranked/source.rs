@@ -91,7 +91,7 @@ pub fn source(seed: u64) -> String {
         assumptions.push(format!("#[fair{}] fn fair_{k}{function}", dice.one_of(&rounds)));
     }
     if dice.percent(10) {
-        guards.push(dice.one_of(&OTHER_GUARDS));
+        guards.push(*dice.one_of(&OTHER_GUARDS));
     }
     if follows_first {
         guards.push("(ctx.id() == FIRST || mailbox.get(FIRST) == Some(&0))");
