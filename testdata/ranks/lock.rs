@@ -17,7 +17,7 @@ pub enum Step {
 pub struct Node {
     pub step: Step,
     pub holder: Option<Pid>,
-    pub queue: Vec<Pid>,
+    pub batch: Set<Pid>,
 }
 
 #[process]
@@ -38,13 +38,15 @@ impl Round<Node> for Report {
         to(SERVER, p.step)
     }
     fn update(p: &mut Node, mailbox: &Mailbox<Step>, _: &Context) {
-        for (client, step) in mailbox.iter() {
-            if *step == Step::Waiting && p.holder != Some(client) && !p.queue.contains(&client) {
-                p.queue.push(client);
-            }
-        }
         if p.holder.is_none_or(|holder| mailbox.get(holder) == Some(&Step::Idle)) {
-            p.holder = if p.queue.is_empty() { None } else { Some(p.queue.remove(0)) };
+            let waiting = mailbox.senders().filter(|q| mailbox.get(*q) == Some(&Step::Waiting));
+            if p.batch.is_empty() {
+                p.batch = waiting;
+            }
+            p.holder = p.batch.first().copied();
+            if let Some(holder) = p.holder {
+                p.batch.remove(&holder);
+            }
         }
     }
 }
@@ -83,13 +85,12 @@ impl Node {
     }
     #[rank(served)]
     pub fn turn(s: &System<Self>, p: Pid) -> (bool, usize, usize, Option<Pid>) {
-        let holder = s[SERVER].holder;
-        let place = s[SERVER].queue.iter().position(|q| *q == p);
+        let (holder, batch) = (s[SERVER].holder, &s[SERVER].batch);
         let steps_of_holder = match holder.map(|holder| s[holder].step) {
             Some(Step::Waiting) => 2,
             Some(Step::Holding) => 1,
             _ => 0,
         };
-        (place.is_none(), place.unwrap_or(0), steps_of_holder, holder)
+        (!batch.contains(&p), batch.len(), steps_of_holder, holder)
     }
 }

@@ -23,6 +23,8 @@ const GOAL: &str = "goal";
 const PLAIN_SIZE: usize = 2;
 /// The other sizes at which a proved goal is checked.
 const FURTHER_SIZES: [usize; 2] = [1, 3];
+/// The most work for a condition. Nearly all take a few hundredths of a second, valid or not.
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// The executions of the cross-check.
 const EXECUTIONS: usize = 6;
 
@@ -103,6 +105,7 @@ fn is_proved(machine: &dyn Machine, settings: &Settings) -> Result<bool, String>
     let executions = crosscheck::Options::default().runs(EXECUTIONS);
     guarded(|| cross_check(&lowering, machine, &executions))?.map_err(|it| it.to_string())?;
 
+    let settings = &Settings { timeout: TIMEOUT, ..settings.clone() };
     let shortcuts = Shortcuts { stop_at_refutation: true, ..Shortcuts::default() };
     let (problems, mut proofs) = (std::slice::from_ref(&lowering.problem), vec![]);
     let mut ended = |_, found| proofs = found;

@@ -67,7 +67,7 @@ impl Assembly<'_> {
         self.conclude(ranking, Topic::Falls { claim }, &draft, goal);
     }
 
-    fn conclude(&mut self, ranking: &Ranking, topic: Topic, draft: &Draft, goal: Lowered<Term>) {
+    fn conclude(&mut self, ranking: &Ranking, topic: Topic<'_>, draft: &Draft, goal: Lowered<Term>) {
         // The cross-check compares its parts: the goal and the facts that define the rank.
         let goal = goal.map(|goal| self.world.terms.renamed(goal));
         self.world.sources.guarded.extend(goal.as_ref().ok());
@@ -114,7 +114,24 @@ impl Assembly<'_> {
                 cases.push(self.world.terms.not(is_same));
             }
         }
-        Ok(self.world.terms.or(cases))
+        let goal = self.world.terms.or(cases);
+
+        // Either case of this flag usually needs only one round, and each round another search.
+        let Some(flag) = self.flag_within_phase(ranking) else { return Ok(goal) };
+        let terms = &mut self.world.terms;
+        let conjuncts = [flag, terms.not(flag)].map(|case| terms.or([case, goal]));
+        Ok(terms.and(conjuncts))
+    }
+
+    /// The first `bool` in the rank before the last round, if [`Self::mention_places`] has defined it.
+    fn flag_within_phase(&mut self, ranking: &Ranking) -> Option<Term> {
+        let copy = Some(self.algorithm.rounds.len() - 1).filter(|copy| *copy > 0)?;
+        let (symbols, _) = self.world.ranks.values.get(&(ranking.rank, copy))?;
+        let rank = symbols.at(&mut self.world.terms, &[]);
+        components(&rank).into_iter().find_map(|component| match component {
+            Value::Scalar(flag) if self.world.terms.sort(*flag) == Sort::Bool => Some(*flag),
+            _ => None,
+        })
     }
 
     /// Assumes the lasting phase with this `number` in its condition, in which `events` happen.

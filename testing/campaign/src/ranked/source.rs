@@ -36,7 +36,7 @@ const FLAGS: [&str; 4] = ["", "p.flag = ctx.coin();", "p.flag = ctx.coin();", "p
 
 /// Communication predicates.
 const NETWORKS: [&str; 3] =
-    ["ho.min_len() == ho.n()", "ho.kernel().contains(&FIRST)", "ho.forall(|q| ho.coin(q))"];
+    ["ho.min_len() == ho.n()", "ho.kernel().contains(&FIRST)", "ho.coin(FIRST)"];
 
 /// The goal, with ranks that may suit it. Both are given from their parameters on.
 fn goal_and_rank(dice: &mut Dice, follows_first: bool) -> (&'static str, String) {
