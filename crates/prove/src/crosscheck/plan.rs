@@ -257,11 +257,24 @@ impl<'a> Plan<'a> {
             name: fact.label.clone(),
             source: None,
             conjunctions: vec![vec![fact.formula]],
-            obligations: vec![],
+            obligations: self.obligations_of_rank(fact),
             axioms: vec![],
             copies: self.copies(&[fact.formula]),
         };
         self.record.facts.iter().filter(|fact| assumed.remove(&fact.formula)).map(item).collect()
+    }
+
+    /// What must hold for the rank to be defined, if the fact defines one.
+    fn obligations_of_rank(&self, fact: &Fact) -> Vec<Term> {
+        let Some(Meaning::Part { of: Whole::Rank { spec: rank, .. }, .. }) =
+            self.meaning(fact.about)
+        else {
+            return vec![];
+        };
+
+        let is_own = |source: &Source| matches!(source, Source::Spec { spec, .. } if spec == rank);
+        let own = self.record.sources.translated.iter().filter(|(source, _)| is_own(source));
+        own.flat_map(|(_, translated)| translated.obligations.clone()).collect()
     }
 
     /// The axioms of the auxiliary symbols in the formulas, and of those in these axioms, in the
