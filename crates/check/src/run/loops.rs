@@ -49,12 +49,18 @@ const SETTLED_PHASES: [usize; 2] = [16, 128];
 /// Systems of up to so many processes must be decided. Larger ones may be left out.
 const REQUIRED_N: usize = 3;
 
+/// The work for [`Effort::Phases`].
+const PATIENT_WORK: u64 = 10 * PER_SECOND;
+
+/// The same if the caller has limited the check.
+const HURRIED_WORK: u64 = PER_SECOND;
+
 /// How far the search goes.
 #[derive(Clone, Copy)]
 pub(super) enum Effort {
     /// As deep as this work allows.
     Work(u64),
-    /// The phases of the check, and further ones if they are cheap.
+    /// The phases of the check.
     Phases,
 }
 
@@ -179,6 +185,12 @@ fn of_row(
     }
 
     let period = batch.text.program().ok().and_then(|program| period(program.typed(), n));
+    // If an algorithm reads the time, a few given phases say little about later ones.
+    let is_shallow = period.is_none() && matches!(effort, Effort::Phases);
+    if is_shallow && !goals.iter().any(|goal| needs_loops(a, *goal)) {
+        return Ok(findings);
+    }
+
     let mut facts = batch.facts.with_widened(row.widened);
     if let Some(period) = period {
         facts = folded_facts(&facts, period);
@@ -198,13 +210,15 @@ fn of_row(
     };
 
     let shares = rows * cases.iter().map(|case| case.inputs.len() as u64).sum::<u64>().max(1);
-    let phases = row.figures.rounds.map_or(usize::MAX, |rounds| rounds / a.rounds.len());
-    let budget = match effort {
-        Effort::Work(work) => Budget { limit: work / shares, phases, spare: u64::MAX },
-        Effort::Phases => {
-            Budget { limit: 60 * PER_SECOND / shares, phases, spare: PER_SECOND / 20 / shares }
-        }
+    let (work, phases) = match (effort, row.figures.rounds) {
+        (Effort::Work(work), Some(_)) => (work, MAX_PREFIX_PHASES),
+        (Effort::Work(work), None) => (work, MAX_FINITE_PHASES),
+        (Effort::Phases, rounds) => (
+            if options.limit_asked.is_some() { HURRIED_WORK } else { PATIENT_WORK },
+            rounds.map_or(MAX_FINITE_PHASES, |rounds| rounds / a.rounds.len()),
+        ),
     };
+    let budget = Budget { limit: work / shares, phases };
 
     for case in &cases {
         for inputs in case.inputs.iter() {
@@ -221,9 +235,8 @@ fn of_row(
 #[derive(Clone, Copy)]
 struct Budget {
     limit: u64,
-    /// After so many arbitrary phases, the search goes on only while it has spent less than `spare`.
+    /// The most arbitrary phases.
     phases: usize,
-    spare: u64,
 }
 
 /// Adds what the runs from one initial configuration show to `findings`.
@@ -289,10 +302,7 @@ impl Search<'_, '_> {
             self.system.deepen()?;
             let is_closed = self.system.is_closed();
             // The next level costs more than all before it, and a suspect needs work too.
-            let is_last = is_closed
-                || meter.spent() > budget.limit / 3
-                || phases >= budget.phases && meter.spent() > budget.spare
-                || phases >= MAX_PREFIX_PHASES.max(budget.phases.min(MAX_FINITE_PHASES));
+            let is_last = is_closed || meter.spent() > budget.limit / 3 || phases >= budget.phases;
             if !is_last && phases > DENSE_PREFIX_PHASES && !phases.is_power_of_two() {
                 continue;
             }

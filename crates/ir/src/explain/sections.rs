@@ -26,7 +26,8 @@ pub(super) fn body(typed: &Typed, spec: &SpecText) -> Doc {
         .iter()
         .position(|known| std::ptr::eq(known, spec))
         .expect("it is borrowed from this algorithm");
-    let function = &typed.specs[index].function;
+    let rank = matches!(spec.kind, SpecKind::Rank { .. }).then(|| typed.specs[index].written());
+    let function = rank.as_ref().unwrap_or(&typed.specs[index].function);
     function_body(&of_spec(typed, spec, function), function)
 }
 
