@@ -18,11 +18,11 @@ mod system;
 use super::batch::{Batch, Outcome};
 use super::cases::{Size, cases};
 use super::period::{folded_facts, period};
-use super::{Sweep, Violation, smallest_of_each};
+use super::{Sweep, Violation, smallest_of_each, stages};
 use crate::explore::Halt;
 use crate::hash::members;
 use crate::limits::Signals;
-use crate::live::{marked, needs_loops};
+use crate::live::{has_ladder, marked, needs_loops};
 use crate::options::{CheckError, Options, Values};
 use crate::requirement::Reason;
 use crate::scope::{Scope, depths};
@@ -133,6 +133,15 @@ pub(super) fn decide(
     }
     sweep.violations = smallest_of_each(std::mem::take(&mut sweep.violations));
     Ok(())
+}
+
+/// Whether some goal may be left to this search.
+pub(super) fn may_be_needed(Batch { machine, facts, options, .. }: Batch<'_>) -> bool {
+    let a = machine.algorithm();
+    let may_stay_open = |goal| needs_loops(a, goal) || facts.uses_round && !has_ladder(a);
+    options.liveness
+        && !stages(a).is_empty()
+        && marked(a, SpecKind::is_goal).into_iter().any(may_stay_open)
 }
 
 /// One note for each assumption of liveness that reads a field which `goal` reads too.

@@ -58,6 +58,8 @@ pub struct Search<'a> {
     /// Run only exhaustive levels, of at most so many phases.
     max_phases: Option<usize>,
     has_fixed_values: bool,
+    /// The search for fair loops takes its work out of the budget.
+    is_total: bool,
     /// No size has to be finished.
     is_probe: bool,
     strategies: Strategies,
@@ -96,6 +98,7 @@ impl<'a> Search<'a> {
             on_event: &|_| {},
             max_phases: None,
             has_fixed_values: false,
+            is_total: false,
             is_probe: false,
             strategies: Strategies::All,
             seed: 0,
@@ -124,6 +127,12 @@ impl<'a> Search<'a> {
     #[must_use]
     pub fn with_fixed_values(self) -> Self {
         Search { has_fixed_values: true, ..self }
+    }
+    /// Whether the budget includes the search for fair loops, as it must if a time limit follows
+    /// soon after it. By default that search gets half the budget once more.
+    #[must_use]
+    pub fn including_loops(self, is_total: bool) -> Self {
+        Search { is_total, ..self }
     }
     /// Calls `on_event` as the search proceeds.
     #[must_use]
@@ -265,6 +274,9 @@ fn search_batch<'a>(
     search: Search<'a>,
     monitor: Monitor<'a>,
 ) -> Result<Searched, CheckError> {
+    let is_shared = search.is_total && loops::may_be_needed(batch);
+    let search =
+        Search { work: if is_shared { search.work / 3 * 2 } else { search.work }, ..search };
     let mut schedule = Schedule::new(batch, monitor, probes::main_search(batch, search))?;
     let mut end = schedule.run(&|schedule| {
         !combined(schedule, &|track| track.is_default).report.violations.is_empty()
