@@ -250,8 +250,8 @@ impl fmt::Display for Reason {
                  raise --phases"
             }
             Reason::Bounded => {
-                "the explored phases do not decide it; state `#[progress]` stages, or raise \
-                 --phases"
+                "the explored phases do not decide it; raise --time-limit, or state `#[progress]` \
+                 stages"
             }
             Reason::RunsEnd => {
                 "runs end in a state in which the `#[safety]` predicates admit no round"

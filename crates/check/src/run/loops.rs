@@ -71,7 +71,7 @@ enum Verdict {
     Holds,
     /// No run that settles within so many phases has one.
     HoldsWithin(std::cmp::Reverse<usize>),
-    /// The budget did not suffice for one phase.
+    /// The budget did not suffice for one phase, or to follow a suspect run.
     Unfinished,
     Unknown(Reason),
     Violated,
@@ -112,10 +112,20 @@ pub(super) fn decide(
         return Ok(());
     }
 
+    // If there are larger systems, the required ones get two thirds of the work.
+    let is_required = |row: &Outcome| row.figures.n <= required_size(batch);
+    let required = sweep.rows.iter().filter(|row| is_required(row)).count() as u64;
+    let larger = sweep.rows.len() as u64 - required;
+    let parts = |row: &Outcome| match is_required(row) {
+        _ if required == 0 || larger == 0 => required + larger,
+        true => (3 * required).div_ceil(2),
+        false => 3 * larger,
+    };
+
     let mut all = vec![];
     for row in &sweep.rows {
         let open = Vec::from_iter(goals.iter().copied().filter(|goal| is_open(row, *goal)));
-        let findings = of_row(batch, row, &open, (effort, sweep.rows.len() as u64))?;
+        let findings = of_row(batch, row, &open, (effort, parts(row)))?;
         sweep.violations.extend(findings.violations.iter().cloned());
         sweep.notes.extend(findings.notes.iter().cloned());
         all.push(findings);
@@ -174,12 +184,12 @@ pub(super) fn circular_assumptions(typed: &Typed, goal: &str) -> Vec<String> {
     typed.specs.iter().filter(is_assumed).filter_map(note).collect()
 }
 
-/// Searches every initial configuration of `row`, which is one of so many.
+/// Searches every initial configuration of `row`, with one of so many parts of the work.
 fn of_row(
     batch: Batch<'_>,
     row: &Outcome,
     goals: &[usize],
-    (effort, rows): (Effort, u64),
+    (effort, parts): (Effort, u64),
 ) -> Result<Findings, CheckError> {
     let (a, n) = (batch.machine.algorithm(), row.figures.n);
     let mut findings = Findings::default();
@@ -218,7 +228,7 @@ fn of_row(
         other => other?,
     };
 
-    let shares = rows * cases.iter().map(|case| case.inputs.len() as u64).sum::<u64>().max(1);
+    let shares = parts * cases.iter().map(|case| case.inputs.len() as u64).sum::<u64>().max(1);
     let (work, phases) = match (effort, row.figures.rounds) {
         (Effort::Work(work), Some(_)) => (work, MAX_PREFIX_PHASES),
         (Effort::Work(work), None) => (work, MAX_FINITE_PHASES),
@@ -280,9 +290,7 @@ fn search(
             search.verdicts.values_mut().for_each(|it| *it = Verdict::Unknown(Reason::Bounded));
         }
         // The verdicts of fewer phases stand, unless a run was seen that may never reach its goal.
-        Err(_) => {
-            search.verdicts.extend(search.suspect.map(|it| (it, Verdict::Unknown(Reason::Bounded))))
-        }
+        Err(_) => search.verdicts.extend(search.suspect.map(|it| (it, Verdict::Unfinished))),
     }
 
     let Search { system, verdicts, findings, .. } = search;
@@ -412,9 +420,14 @@ fn report_vacuity(batch: Batch<'_>, sweep: &mut Sweep, all: &mut [Findings]) {
     }
 }
 
+/// The largest system that a verdict must cover.
+pub(super) fn required_size(batch: Batch<'_>) -> usize {
+    REQUIRED_N.max(batch.facts.sizes.contended())
+}
+
 /// Enters the verdicts on `goal` into the rows, and its bounds into `sweep`.
 fn record(batch: Batch<'_>, sweep: &mut Sweep, all: &[Findings], goal: usize) {
-    let required = REQUIRED_N.max(batch.facts.sizes.contended());
+    let required = required_size(batch);
     let smallest = sweep.rows.iter().find(|row| row.has_runs()).map_or(0, |row| row.figures.n);
     let (mut scopes, mut left_out) = (Vec::<Scope>::new(), BTreeSet::new());
 

@@ -288,6 +288,9 @@ fn search_batch<'a>(
     if is_open && schedule.is_over().is_none() {
         probed += completion::complete_liveness(&mut schedule, end, search.work);
     }
+    if is_open && !search.is_probe && schedule.is_over().is_none() {
+        probed += completion::add_small_sizes(&mut schedule, end, search.work);
+    }
     end = schedule.is_over().filter(|_| is_open).unwrap_or(end);
     let mut sweep = concluded(&schedule, end);
     if search.max_phases.is_none() && !search.is_probe {
