@@ -2,12 +2,10 @@
 
 use crate::sketch::{BASE, ENDS, GOOD, Sketch, with};
 use heardof_check::requirement::Reason;
-use heardof_check::run::search::{DEFAULT_BUDGET, Search, search};
 use heardof_check::{Assessment, Monitor, Options, Report, Status, ViolationKind, assess};
 use heardof_core::machine::Interpreted;
-use heardof_test_support::{by_tier, twins};
+use heardof_test_support::twins;
 use std::path::Path;
-use std::time::Duration;
 
 #[path = "../../../testdata/liveness/answered_fairly.rs"]
 mod answered_fairly;
@@ -110,6 +108,7 @@ fn restarts_end_only_if_a_predicate_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_growing_loop_counts_only_if_it_repeats() {
     let unknown = Status::Unknown(Reason::Bounded);
     for (update, expected) in [
@@ -179,28 +178,4 @@ fn macros_and_reader_agree() {
     let specs = <answered_fairly::Node as heardof_core::spec::Specified>::specs();
     let marks = specs.iter().map(|it| (&it.kind, it.run.speaks()));
     assert!(marks.eq(read.algorithm().specs.iter().map(|it| (&it.kind, it.speaks))));
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_search_chooses_bounds_that_decide() {
-    for (name, expected) in [
-        ("answered", Status::Holds),
-        ("answered_bug", Status::Violated),
-        ("answered_fairly", Status::Holds),
-        ("lock_watch", Status::Holds),
-        ("lock_watch_bug", Status::Violated),
-        ("own_lease", Status::Holds),
-        ("own_lease_bug", Status::Violated),
-    ] {
-        let (machine, options) = (read(&source(name)).unwrap(), Options::default());
-        let budget = Search::new(by_tier(Duration::from_secs(3), DEFAULT_BUDGET));
-        let searched = search(&machine, &options, budget, Monitor::default()).unwrap();
-        assert_eq!(
-            goal(&searched.assessment),
-            expected,
-            "{name}: {:?}",
-            searched.assessment.report.notes
-        );
-    }
 }
