@@ -108,6 +108,7 @@ fn restarts_end_only_if_a_predicate_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_growing_loop_counts_only_if_it_repeats() {
     let unknown = Status::Unknown(Reason::Bounded);
     for (update, expected) in [

@@ -18,11 +18,11 @@ mod system;
 use super::batch::{Batch, Outcome};
 use super::cases::{Size, cases};
 use super::period::{folded_facts, period};
-use super::{Sweep, Violation, smallest_of_each};
+use super::{Sweep, Violation, smallest_of_each, stages};
 use crate::explore::Halt;
 use crate::hash::members;
 use crate::limits::Signals;
-use crate::live::{marked, needs_loops};
+use crate::live::{has_ladder, marked, needs_loops};
 use crate::options::{CheckError, Options, Values};
 use crate::requirement::Reason;
 use crate::scope::{Scope, depths};
@@ -49,12 +49,18 @@ const SETTLED_PHASES: [usize; 2] = [16, 128];
 /// Systems of up to so many processes must be decided. Larger ones may be left out.
 const REQUIRED_N: usize = 3;
 
+/// The work for [`Effort::Phases`].
+const PATIENT_WORK: u64 = 10 * PER_SECOND;
+
+/// The same if the caller has limited the check.
+const HURRIED_WORK: u64 = PER_SECOND;
+
 /// How far the search goes.
 #[derive(Clone, Copy)]
 pub(super) enum Effort {
     /// As deep as this work allows.
     Work(u64),
-    /// The phases of the check, and further ones if they are cheap.
+    /// The phases of the check.
     Phases,
 }
 
@@ -65,7 +71,7 @@ enum Verdict {
     Holds,
     /// No run that settles within so many phases has one.
     HoldsWithin(std::cmp::Reverse<usize>),
-    /// The budget did not suffice for one phase.
+    /// The budget did not suffice for one phase, or to follow a suspect run.
     Unfinished,
     Unknown(Reason),
     Violated,
@@ -106,10 +112,20 @@ pub(super) fn decide(
         return Ok(());
     }
 
+    // If there are larger systems, the required ones get two thirds of the work.
+    let is_required = |row: &Outcome| row.figures.n <= required_size(batch);
+    let required = sweep.rows.iter().filter(|row| is_required(row)).count() as u64;
+    let larger = sweep.rows.len() as u64 - required;
+    let parts = |row: &Outcome| match is_required(row) {
+        _ if required == 0 || larger == 0 => required + larger,
+        true => (3 * required).div_ceil(2),
+        false => 3 * larger,
+    };
+
     let mut all = vec![];
     for row in &sweep.rows {
         let open = Vec::from_iter(goals.iter().copied().filter(|goal| is_open(row, *goal)));
-        let findings = of_row(batch, row, &open, (effort, sweep.rows.len() as u64))?;
+        let findings = of_row(batch, row, &open, (effort, parts(row)))?;
         sweep.violations.extend(findings.violations.iter().cloned());
         sweep.notes.extend(findings.notes.iter().cloned());
         all.push(findings);
@@ -127,6 +143,15 @@ pub(super) fn decide(
     }
     sweep.violations = smallest_of_each(std::mem::take(&mut sweep.violations));
     Ok(())
+}
+
+/// Whether some goal may be left to this search.
+pub(super) fn may_be_needed(Batch { machine, facts, options, .. }: Batch<'_>) -> bool {
+    let a = machine.algorithm();
+    let may_stay_open = |goal| needs_loops(a, goal) || facts.uses_round && !has_ladder(a);
+    options.liveness
+        && !stages(a).is_empty()
+        && marked(a, SpecKind::is_goal).into_iter().any(may_stay_open)
 }
 
 /// One note for each assumption of liveness that reads a field which `goal` reads too.
@@ -159,12 +184,12 @@ pub(super) fn circular_assumptions(typed: &Typed, goal: &str) -> Vec<String> {
     typed.specs.iter().filter(is_assumed).filter_map(note).collect()
 }
 
-/// Searches every initial configuration of `row`, which is one of so many.
+/// Searches every initial configuration of `row`, with one of so many parts of the work.
 fn of_row(
     batch: Batch<'_>,
     row: &Outcome,
     goals: &[usize],
-    (effort, rows): (Effort, u64),
+    (effort, parts): (Effort, u64),
 ) -> Result<Findings, CheckError> {
     let (a, n) = (batch.machine.algorithm(), row.figures.n);
     let mut findings = Findings::default();
@@ -179,6 +204,12 @@ fn of_row(
     }
 
     let period = batch.text.program().ok().and_then(|program| period(program.typed(), n));
+    // If an algorithm reads the time, a few given phases say little about later ones.
+    let is_shallow = period.is_none() && matches!(effort, Effort::Phases);
+    if is_shallow && !goals.iter().any(|goal| needs_loops(a, *goal)) {
+        return Ok(findings);
+    }
+
     let mut facts = batch.facts.with_widened(row.widened);
     if let Some(period) = period {
         facts = folded_facts(&facts, period);
@@ -197,14 +228,16 @@ fn of_row(
         other => other?,
     };
 
-    let shares = rows * cases.iter().map(|case| case.inputs.len() as u64).sum::<u64>().max(1);
-    let phases = row.figures.rounds.map_or(usize::MAX, |rounds| rounds / a.rounds.len());
-    let budget = match effort {
-        Effort::Work(work) => Budget { limit: work / shares, phases, spare: u64::MAX },
-        Effort::Phases => {
-            Budget { limit: 60 * PER_SECOND / shares, phases, spare: PER_SECOND / 20 / shares }
-        }
+    let shares = parts * cases.iter().map(|case| case.inputs.len() as u64).sum::<u64>().max(1);
+    let (work, phases) = match (effort, row.figures.rounds) {
+        (Effort::Work(work), Some(_)) => (work, MAX_PREFIX_PHASES),
+        (Effort::Work(work), None) => (work, MAX_FINITE_PHASES),
+        (Effort::Phases, rounds) => (
+            if options.limit_asked.is_some() { HURRIED_WORK } else { PATIENT_WORK },
+            rounds.map_or(MAX_FINITE_PHASES, |rounds| rounds / a.rounds.len()),
+        ),
     };
+    let budget = Budget { limit: work / shares, phases };
 
     for case in &cases {
         for inputs in case.inputs.iter() {
@@ -221,9 +254,8 @@ fn of_row(
 #[derive(Clone, Copy)]
 struct Budget {
     limit: u64,
-    /// After so many arbitrary phases, the search goes on only while it has spent less than `spare`.
+    /// The most arbitrary phases.
     phases: usize,
-    spare: u64,
 }
 
 /// Adds what the runs from one initial configuration show to `findings`.
@@ -258,9 +290,7 @@ fn search(
             search.verdicts.values_mut().for_each(|it| *it = Verdict::Unknown(Reason::Bounded));
         }
         // The verdicts of fewer phases stand, unless a run was seen that may never reach its goal.
-        Err(_) => {
-            search.verdicts.extend(search.suspect.map(|it| (it, Verdict::Unknown(Reason::Bounded))))
-        }
+        Err(_) => search.verdicts.extend(search.suspect.map(|it| (it, Verdict::Unfinished))),
     }
 
     let Search { system, verdicts, findings, .. } = search;
@@ -289,10 +319,7 @@ impl Search<'_, '_> {
             self.system.deepen()?;
             let is_closed = self.system.is_closed();
             // The next level costs more than all before it, and a suspect needs work too.
-            let is_last = is_closed
-                || meter.spent() > budget.limit / 3
-                || phases >= budget.phases && meter.spent() > budget.spare
-                || phases >= MAX_PREFIX_PHASES.max(budget.phases.min(MAX_FINITE_PHASES));
+            let is_last = is_closed || meter.spent() > budget.limit / 3 || phases >= budget.phases;
             if !is_last && phases > DENSE_PREFIX_PHASES && !phases.is_power_of_two() {
                 continue;
             }
@@ -393,9 +420,14 @@ fn report_vacuity(batch: Batch<'_>, sweep: &mut Sweep, all: &mut [Findings]) {
     }
 }
 
+/// The largest system that a verdict must cover.
+pub(super) fn required_size(batch: Batch<'_>) -> usize {
+    REQUIRED_N.max(batch.facts.sizes.contended())
+}
+
 /// Enters the verdicts on `goal` into the rows, and its bounds into `sweep`.
 fn record(batch: Batch<'_>, sweep: &mut Sweep, all: &[Findings], goal: usize) {
-    let required = REQUIRED_N.max(batch.facts.sizes.contended());
+    let required = required_size(batch);
     let smallest = sweep.rows.iter().find(|row| row.has_runs()).map_or(0, |row| row.figures.n);
     let (mut scopes, mut left_out) = (Vec::<Scope>::new(), BTreeSet::new());
 
