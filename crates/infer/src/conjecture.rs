@@ -229,12 +229,8 @@ impl<'a> Conjecturer<'a> {
         let is_implied = |goal: &OpenGoal| {
             conjecture.implied.iter().any(|(names, _)| names.contains(&goal.condition.name))
         };
-        let goals = self
-            .system
-            .open
-            .goals
-            .iter()
-            .filter(|goal| !is_of_stage(goal) && !is_implied(goal));
+        let goals =
+            self.system.open.goals.iter().filter(|goal| !is_of_stage(goal) && !is_implied(goal));
         goals.map(|goal| goal.requirement.clone()).collect()
     }
 }

@@ -161,7 +161,10 @@ impl Witnesses {
         let Some(missing) = &self.missing else { return };
         let has_runs = match missing {
             Missing::Element(gap) => gap.claim == Claim::Liveness,
-            _ => matches!(missing, Missing::GoodPhases | Missing::LastingGoodPhases | Missing::FairEvent(_)),
+            _ => matches!(
+                missing,
+                Missing::GoodPhases | Missing::LastingGoodPhases | Missing::FairEvent(_)
+            ),
         };
 
         for (requirement, status) in requirements {

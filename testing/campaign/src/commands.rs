@@ -6,7 +6,9 @@ use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
 use heardof_campaign::composed::{Agreement, Composer, object_source, request_source};
 use heardof_campaign::features::{self, Case};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
-use heardof_campaign::{Source, diagrams, observed, ordinary, ranked, reduce, reduced, renamed, shrink};
+use heardof_campaign::{
+    Source, diagrams, observed, ordinary, ranked, reduce, reduced, renamed, shrink,
+};
 use heardof_prove::clock::Stopwatch;
 use std::collections::BTreeMap;
 use std::error::Error;

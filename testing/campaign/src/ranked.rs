@@ -55,7 +55,8 @@ pub fn compare(text: &str, settings: &Settings) -> Result<Agreement, Disagreemen
     let checked = |n| checked(&machine, n).map_err(disagreement("the check fails"));
 
     let status = checked(PLAIN_SIZE)?;
-    let loops = guarded(|| plain(&machine, PLAIN_SIZE)).map_err(disagreement("the search fails"))?;
+    let loops =
+        guarded(|| plain(&machine, PLAIN_SIZE)).map_err(disagreement("the search fails"))?;
     let has_loop = loops.map(|loops| loops[GOAL]);
     if has_loop != Some(status == Status::Violated) {
         let details = format!("{status:?}, and a fair loop: {has_loop:?}");

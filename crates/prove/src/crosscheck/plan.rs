@@ -296,7 +296,8 @@ impl<'a> Plan<'a> {
         let axioms = self.axioms(formulas).into_iter().map(|axiom| axiom.formula);
         let all: Vec<Term> = formulas.iter().copied().chain(axioms).collect();
         let copy = |fun| match *self.meaning(fun)? {
-            Meaning::Kernel { copy } | Meaning::Part { of: Whole::State { copy } | Whole::Rank { copy, .. }, .. } => {
+            Meaning::Kernel { copy }
+            | Meaning::Part { of: Whole::State { copy } | Whole::Rank { copy, .. }, .. } => {
                 Some(copy)
             }
             Meaning::Heard { step } | Meaning::Coin { step } | Meaning::Altered { step } => {

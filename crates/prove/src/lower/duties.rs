@@ -324,9 +324,9 @@ pub fn is_asked(kind: &SpecKind, k: usize, round: &String) -> bool {
         SpecKind::Progress { before, .. } if before.is_empty() => k == 0,
         SpecKind::Invariant(Boundary::Before(rounds))
         | SpecKind::Progress { before: rounds, .. } => rounds.contains(round),
-        SpecKind::Lemma { rounds } | SpecKind::Liveness { rounds, .. } | SpecKind::Fair { rounds, .. } => {
-            rounds.is_empty() || rounds.contains(round)
-        }
+        SpecKind::Lemma { rounds }
+        | SpecKind::Liveness { rounds, .. }
+        | SpecKind::Fair { rounds, .. } => rounds.is_empty() || rounds.contains(round),
         _ => true,
     }
 }

@@ -106,9 +106,15 @@ impl Assembly<'_> {
             if last == 0 {
                 let why = match source.has_fairness() {
                     true => format!("it has no rank; add a `#[rank({name})]`"),
-                    false => "no stage of progress implies it; add a `#[progress(stage = 1)]`".into(),
+                    false => {
+                        "no stage of progress implies it; add a `#[progress(stage = 1)]`".into()
+                    }
                 };
-                self.gap(Subject::Spec(spec), &Topic::Termination { claim: name }.to_string(), &why);
+                self.gap(
+                    Subject::Spec(spec),
+                    &Topic::Termination { claim: name }.to_string(),
+                    &why,
+                );
                 continue;
             }
             let mut draft = self.before(0);

@@ -67,7 +67,13 @@ impl Assembly<'_> {
         self.conclude(ranking, Topic::Falls { claim }, &draft, goal);
     }
 
-    fn conclude(&mut self, ranking: &Ranking, topic: Topic<'_>, draft: &Draft, goal: Lowered<Term>) {
+    fn conclude(
+        &mut self,
+        ranking: &Ranking,
+        topic: Topic<'_>,
+        draft: &Draft,
+        goal: Lowered<Term>,
+    ) {
         // The cross-check compares its parts: the goal and the facts that define the rank.
         let goal = goal.map(|goal| self.world.terms.renamed(goal));
         self.world.sources.guarded.extend(goal.as_ref().ok());
@@ -180,11 +186,17 @@ impl Assembly<'_> {
 
     /// Defines the rank between two rounds if it searches a collection. The engine then has a term
     /// for the place that it finds there, and need not carry a key through several rounds.
-    fn mention_places(&mut self, draft: &mut Draft, ranking: &Ranking, place: Place) -> Lowered<()> {
+    fn mention_places(
+        &mut self,
+        draft: &mut Draft,
+        ranking: &Ranking,
+        place: Place,
+    ) -> Lowered<()> {
         let first = [self.definition(ranking, Place::HERE)?];
         let terms = &self.world.terms;
         let is_computed = |symbol: &Fun| terms.symbol(*symbol).role == Role::Aggregate;
-        let searches = keys::occur(terms, &first) && terms.occurring(&first).iter().any(is_computed);
+        let searches =
+            keys::occur(terms, &first) && terms.occurring(&first).iter().any(is_computed);
 
         // The cross-check compares a fact in every round, and only whole phases keep the time right.
         let time = Effects::ROUND | Effects::PHASE | Effects::COORDINATOR;

@@ -48,7 +48,10 @@ impl<'a> Eval<'_, 'a> {
                 vec![Value::Scalar(n), self.world.parameter_values()]
             }
             (speaks, _) => {
-                return trouble(Pos::default(), format!("a function over {speaks:?} is unsupported"));
+                return trouble(
+                    Pos::default(),
+                    format!("a function over {speaks:?} is unsupported"),
+                );
             }
         })
     }

@@ -16,7 +16,9 @@ use crate::finite::Element;
 use crate::lower::liveness::CONSECUTIVE_PHASES;
 use crate::name::Topic;
 use crate::notation::field_label;
-use crate::ranking::{Actor, Event, GOAL_PROCESS, PHASES_PER_EVENT, RANK_SYMBOL, Ranking, processes};
+use crate::ranking::{
+    Actor, Event, GOAL_PROCESS, PHASES_PER_EVENT, RANK_SYMBOL, Ranking, processes,
+};
 use crate::term::Role;
 use heardof_core::ir::adversary::{Extension, is_hidden};
 use heardof_core::ir::{Algorithm, Field};
@@ -104,7 +106,10 @@ impl Teller<'_> {
             let summary = format!("{goal} does not hold, and `{rank}` need not fall from {value}");
             (summary, vec!["a phase".into()])
         } else {
-            (format!("{goal} does not hold, and no fair event lowers `{rank}` from {value}"), phases)
+            (
+                format!("{goal} does not hold, and no fair event lowers `{rank}` from {value}"),
+                phases,
+            )
         };
         Story { summary, episodes: phases.into_iter().enumerate().map(episode).collect() }
     }
@@ -154,7 +159,8 @@ impl Teller<'_> {
         let steps = first * length..(first + phases) * length;
 
         let given = Given::all(self.reader, self.algorithm);
-        let inputs = Vec::from_iter(given.iter().filter(|it| it.processes == 1 && it.name != "request"));
+        let inputs =
+            Vec::from_iter(given.iter().filter(|it| it.processes == 1 && it.name != "request"));
         let mut head = vec!["process".to_string()];
         head.extend(self.fields().map(|field| field_label(self.algorithm, field.name).to_string()));
         head.extend(inputs.iter().map(|input| input.name.clone()));

@@ -222,7 +222,12 @@ impl<'a> Walk<'a> {
         Some(at)
     }
 
-    fn each_event(&mut self, mut at: Point, events: &[FairEvent], fuel: &mut Fuel) -> Option<Point> {
+    fn each_event(
+        &mut self,
+        mut at: Point,
+        events: &[FairEvent],
+        fuel: &mut Fuel,
+    ) -> Option<Point> {
         for event in events {
             self.missed_event = Some(*event);
             at = self.await_event(at, *event, fuel)?;

@@ -11,10 +11,16 @@ const GUARDS: [(&str, &str); 8] = [
     ("!ctx.coin()", "(ho: &HeardOf<Self>, q: Pid) -> bool { !ho.coin(q) }"),
     ("ctx.coin()", "(ho: &HeardOf<Self>) -> bool { ho.forall(|q| ho.coin(q)) }"),
     ("mailbox.len() == ctx.n()", "(ho: &HeardOf<Self>) -> bool { ho.min_len() == ho.n() }"),
-    ("mailbox.contains_key(&FIRST)", "(ho: &HeardOf<Self>, q: Pid) -> bool { ho.of(q).contains(&FIRST) }"),
+    (
+        "mailbox.contains_key(&FIRST)",
+        "(ho: &HeardOf<Self>, q: Pid) -> bool { ho.of(q).contains(&FIRST) }",
+    ),
     ("p.flag", "(s: &System<Self>, q: Pid) -> bool { s[q].flag }"),
     ("ctx.coin()", "(_old: &System<Self>, new: &System<Self>, q: Pid) -> bool { new[q].flag }"),
-    ("ctx.coin()", "(s: &System<Self>, ho: &HeardOf<Self>, q: Pid) -> bool { s[q].x == 0 || ho.coin(q) }"),
+    (
+        "ctx.coin()",
+        "(s: &System<Self>, ho: &HeardOf<Self>, q: Pid) -> bool { s[q].x == 0 || ho.coin(q) }",
+    ),
 ];
 
 /// Guards that no assumption is made for.
@@ -32,7 +38,8 @@ const DISTURBANCES: [&str; 5] =
     ["p.x = 2;", "if p.x < 2 { p.x += 1; }", "p.flag = false;", "p.flag = !p.flag;", "p.x = 1;"];
 
 /// What happens to the flag at the end of a round.
-const FLAGS: [&str; 4] = ["", "p.flag = ctx.coin();", "p.flag = ctx.coin();", "p.flag |= ctx.coin();"];
+const FLAGS: [&str; 4] =
+    ["", "p.flag = ctx.coin();", "p.flag = ctx.coin();", "p.flag |= ctx.coin();"];
 
 /// Communication predicates.
 const NETWORKS: [&str; 3] =
@@ -86,7 +93,8 @@ pub fn source(seed: u64) -> String {
     for k in 0..*dice.one_of(&[1, 1, 1, 2, 2]) {
         let (guard, fitting) = *dice.one_of(&GUARDS);
         let function = if dice.percent(85) { fitting } else { dice.one_of(&GUARDS).1 };
-        let rounds = if has_two_rounds { ["", "(rounds(Count))", "(rounds(Rest))"] } else { [""; 3] };
+        let rounds =
+            if has_two_rounds { ["", "(rounds(Count))", "(rounds(Rest))"] } else { [""; 3] };
         guards.push(guard);
         assumptions.push(format!("#[fair{}] fn fair_{k}{function}", dice.one_of(&rounds)));
     }
@@ -118,7 +126,8 @@ pub fn source(seed: u64) -> String {
 
     let mut rounds = vec![("Count", format!("{} {}", rules.join(" else "), dice.one_of(&FLAGS)))];
     if has_two_rounds {
-        let rest = if dice.percent(40) { disturbance(dice) } else { dice.one_of(&FLAGS).to_string() };
+        let rest =
+            if dice.percent(40) { disturbance(dice) } else { dice.one_of(&FLAGS).to_string() };
         rounds.push(("Rest", rest));
     }
 
