@@ -52,7 +52,7 @@ pub struct Explanation {
     pub tabulated: Vec<String>,
     /// A heading and a row for each process.
     pub table: Vec<Vec<String>>,
-    /// What reports show in place of the table and of `broken`, if the condition spans whole phases.
+    /// For a condition over whole phases: what reports show in place of the table and `broken`.
     pub story: Option<Story>,
     /// The part of the goal that is false, or why it could not be found.
     pub broken: Result<Broken, String>,

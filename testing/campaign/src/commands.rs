@@ -1,5 +1,5 @@
-//! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `diagrams`, `compose`, `features`,
-//! `observe` and `ranks`: their loops and reports.
+//! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `diagrams`, `compose`,
+//! `features`, `observe` and `ranks`: their loops and reports.
 
 use clap::{Args, Subcommand, ValueEnum};
 use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};

@@ -1,6 +1,6 @@
 //! Consecutive good phases, choices, arbitrary coordinators and fixed parameters in every command.
-//! The cases are in `testdata/modelling/cases.txt`, which explains its format. Those of ranks are in
-//! `testdata/ranks/cases.txt`.
+//! The cases are in `testdata/modelling/cases.txt`, which explains its format. Those of ranks are
+//! in `testdata/ranks/cases.txt`.
 
 use crate::files::{folder, run};
 use heardof_prove::solver::{Choice, locate};

@@ -30,19 +30,6 @@ use heardof_core::Sort as Data;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{EVENTUALLY_ALWAYS, Pos, Speaks};
 use heardof_core::typed::Effects;
-use std::collections::BTreeMap;
-
-/// The symbols of ranking arguments, declared when they are first spoken of.
-#[derive(Clone, Default)]
-pub(super) struct RankSymbols {
-    /// The process that a goal takes.
-    pub(super) process: Option<Fun>,
-    /// By the index of a rank and the copy of the state, each with its definition.
-    pub(super) values: BTreeMap<(usize, usize), (Symbols, Term)>,
-    /// How many phases or rounds the formulas leave out before the phase of an event, by its number
-    /// and the unit.
-    pub(super) skipped: BTreeMap<(usize, &'static str), Fun>,
-}
 
 /// One lasting phase in a condition.
 struct Phase {
@@ -129,7 +116,7 @@ impl Assembly<'_> {
         Ok(terms.and(conjuncts))
     }
 
-    /// The first `bool` in the rank before the last round, if [`Self::mention_places`] has defined it.
+    /// The first `bool` in the rank before the last round, if that rank has symbols.
     fn flag_within_phase(&mut self, ranking: &Ranking) -> Option<Term> {
         let copy = Some(self.algorithm.rounds.len() - 1).filter(|copy| *copy > 0)?;
         let (symbols, _) = self.world.ranks.values.get(&(ranking.rank, copy))?;
@@ -198,7 +185,7 @@ impl Assembly<'_> {
         let searches =
             keys::occur(terms, &first) && terms.occurring(&first).iter().any(is_computed);
 
-        // The cross-check compares a fact in every round, and only whole phases keep the time right.
+        // The cross-check compares a fact in every round, where the phase may be another.
         let time = Effects::ROUND | Effects::PHASE | Effects::COORDINATOR;
         if searches && !self.algorithm.specs[ranking.rank].function.effects().intersects(time) {
             let formula = self.definition(ranking, place)?;

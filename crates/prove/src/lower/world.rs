@@ -11,7 +11,6 @@
 
 use super::arithmetic::Operation;
 use super::nested::declare_codes;
-use super::ranks::RankSymbols;
 use super::reserved::Reserved;
 pub(crate) use super::sources::Fact;
 use super::sources::Sources;
@@ -92,6 +91,18 @@ pub(super) struct LatticeSymbols {
     /// The joins over all processes, and the variable that they are over.
     pub(super) joins: Vec<(Mailbox, Value)>,
     pub(super) joining: Option<Var>,
+}
+
+/// The symbols of ranking arguments, declared when they are first spoken of.
+#[derive(Clone, Default)]
+pub(super) struct RankSymbols {
+    /// The process that a goal takes.
+    pub(super) process: Option<Fun>,
+    /// By the index of a rank and the copy of the state, each with its definition.
+    pub(super) values: BTreeMap<(usize, usize), (Symbols, Term)>,
+    /// How many phases or rounds the formulas leave out before the phase of an event, by its number
+    /// and the unit.
+    pub(super) skipped: BTreeMap<(usize, &'static str), Fun>,
 }
 
 /// What range conditions need: see `ranges`.

@@ -3,9 +3,9 @@
 //! Example, for a rank that rises:
 //!
 //! ```text
-//! for p = p1, this phase raises `place` from 0 to 1, and `served` holds neither before nor after it
-//!   round `Ask`: p0 hears {p0, p1, p2}
-//!     p0.queue: [p1] → [p2, p1]
+//! a phase raises `left` from 1 to 2, and `done(p0)` holds neither before nor after it
+//!   round `Count`: p0 does not hear p0
+//!     p0: x 1 → 2
 //! ```
 
 use super::choices::Chosen;
