@@ -106,6 +106,7 @@ table! {
         SecureKernel "secure_kernel" () -> Set(&Pid), [], [HEARD_BY_ALL];
         KernelBefore "kernel_before" () -> Ref(&Set(&Pid)), [], [PAST_KERNEL];
         Uniform "uniform" () -> Bool, [], [HEARD_BY_ALL];
+        IsCalm "is_calm" () -> Bool, [], [];
         MinLen "min_len" () -> Usize, [], [HEARD_BY_ALL];
         Forall "forall" (Closure(&[Pid], Bool)) -> Bool, [], [QUANTIFIES];
         Exists "exists" (Closure(&[Pid], Bool)) -> Bool, [], [QUANTIFIES];

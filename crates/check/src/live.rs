@@ -26,7 +26,8 @@ use crate::judge::Judge;
 use crate::requirement::{Coverage, Reason};
 use crate::step::Stepper;
 use cycle::recurring;
-use heardof_core::ir::{Algorithm, SpecKind};
+use heardof_core::ir::{Algorithm, SpecKind, SpecText};
+use heardof_core::machine::Subject;
 use heardof_core::typed::Constructor;
 use std::collections::BTreeSet;
 
@@ -140,6 +141,19 @@ pub(crate) fn has_ladder(a: &Algorithm) -> bool {
         .any(|spec| matches!(&spec.kind, SpecKind::Progress { before, .. } if before.is_empty()))
 }
 
+/// Whether only the search for fair loops can decide the termination `goal`. Good phases alone do
+/// not lead to it, or the stages need not imply it.
+pub(crate) fn needs_loops(a: &Algorithm, goal: usize) -> bool {
+    let SpecText { name, kind, .. } = &a.specs[goal];
+    let is_rank = |it: &SpecText| matches!(&it.kind, SpecKind::Rank { goal, .. } if goal == name);
+    kind.is_for_each() || a.has_fairness() || has_ladder(a) && a.specs.iter().any(is_rank)
+}
+
+/// The terminations that this module decides.
+pub(crate) fn terminations(a: &Algorithm) -> Vec<usize> {
+    marked(a, SpecKind::is_goal).into_iter().filter(|goal| !needs_loops(a, *goal)).collect()
+}
+
 /// How far to look.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reach {
@@ -170,7 +184,11 @@ impl Liveness {
     ) -> Result<Liveness, Halt> {
         let mut live = Liveness::default();
         let a = stepper.set.machine.algorithm();
-        let terminations = marked(a, |kind| *kind == SpecKind::Termination);
+        let terminations = terminations(a);
+        let mut others = marked(a, SpecKind::is_goal);
+        others.retain(|goal| needs_loops(a, *goal));
+        live.coverage.examined.extend(&others);
+        others.iter().for_each(|goal| live.coverage.doubt(*goal, Reason::Bounded));
         let boundary: Vec<usize> = (0..explored.states.len())
             .filter(|k| stepper.round(explored.states.row(*k)).is_multiple_of(stepper.rounds))
             .collect();
@@ -191,7 +209,14 @@ impl Liveness {
             (0..explored.states.len()).filter(|_| reach.ready).map(|k| explored.states.row(k))
         {
             Halt::poll(stepper)?;
-            if !terminations.is_empty() && stepper.is_deadlocked(row).unwrap_or(false) {
+            let has_goal = !terminations.is_empty() || !others.is_empty();
+            if has_goal && stepper.is_deadlocked(row).unwrap_or(false) {
+                let state = stepper.system(row, &explored.firsts);
+                for goal in &others {
+                    if stepper.set.machine.holds(*goal, Subject::State(&state)) != Ok(true) {
+                        live.coverage.doubt(*goal, Reason::Deadlock);
+                    }
+                }
                 for spec in &terminations {
                     if !all_hold(stepper, judge, &[*spec], row, &explored.firsts)? {
                         live.coverage.doubt(*spec, Reason::Deadlock);
@@ -275,7 +300,7 @@ impl Liveness {
                 self.climb(stepper, judge, phases, explored, &from, None, &end)?;
             }
         }
-        for spec in marked(a, |kind| *kind == SpecKind::Termination && has_ladder(a)) {
+        for spec in terminations(a).into_iter().filter(|_| has_ladder(a)) {
             for state in reached.iter().copied() {
                 if !all_hold(stepper, judge, &[spec], explored.states.row(state), &explored.firsts)?
                 {
@@ -369,10 +394,7 @@ impl Liveness {
             }
             let rows = &layers[k].rows;
             // With a `#[termination]`, `leads_to` evaluates `ready`.
-            if stage.is_some()
-                && k < rules.len()
-                && !a.specs.iter().any(|spec| spec.kind == SpecKind::Termination)
-            {
+            if stage.is_some() && k < rules.len() && terminations(a).is_empty() {
                 for row in (0..rows.len()).map(|row| rows.row(row)) {
                     let reason = match stepper.waiting(row, &explored.firsts, &rules[k]) {
                         Ok(Some(_)) if !halted::passed_on(stepper, row)? => Reason::Blocked,

@@ -130,6 +130,12 @@ impl Rule {
         Ok(rule)
     }
 
+    /// The same rule without late messages and restarts.
+    pub(crate) fn calm(self) -> Rule {
+        let unguarded = self.unguarded.map(|rest| Box::new(rest.calm()));
+        Rule { disturbance: Disturbance::Calm, unguarded, ..self }
+    }
+
     /// The rule that always admits what this one admits in `system`.
     pub(crate) fn bound_to(&self, system: SystemData) -> Rule {
         let bound = Some(Rc::new(system));

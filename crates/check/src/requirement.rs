@@ -85,6 +85,9 @@ pub struct Requirement {
     pub witness: Option<Counterexample>,
     /// If it is a termination and unknown: a run that does not reach it in many good phases.
     pub stall: Option<Counterexample>,
+    /// If it is a termination that the search for fair loops has decided: the bounds of that
+    /// search, in which the phases are those before a run settles.
+    pub scope: Option<Vec<Scope>>,
     /// What is missing, if the reason is [`Reason::Gap`].
     pub(crate) gap: Option<Gap>,
 }
@@ -190,6 +193,8 @@ pub enum Reason {
     /// The `eventually_always` predicates admit a phase and then none, so they may exclude every
     /// infinite run.
     GoodPhasesEnd,
+    /// From some state without the goal, no run satisfies the assumptions of liveness.
+    NoFairRun,
     /// No size that was tried has a run that satisfies the assumptions.
     NoRuns,
     /// The runs lack something that the algorithm declares: see [`Requirement::explanation`].
@@ -235,14 +240,18 @@ impl fmt::Display for Reason {
                 "the `eventually_always` predicates cannot go on holding in some run; make them \
                  `#[liveness]` only"
             }
+            Reason::NoFairRun => {
+                "some run cannot go on to satisfy the `#[fair]` and `#[liveness]` predicates, so \
+                 they may hide a stall; weaken them"
+            }
             Reason::Stages => "a stage of progress is violated or unknown",
             Reason::NoGoodPhase => {
                 "no explored state admits the good phase of some stage; check the predicates, or \
                  raise --phases"
             }
             Reason::Bounded => {
-                "the explored phases do not decide it; state `#[progress]` stages, or raise \
-                 --phases"
+                "the explored phases do not decide it; raise --time-limit, or state `#[progress]` \
+                 stages"
             }
             Reason::RunsEnd => {
                 "runs end in a state in which the `#[safety]` predicates admit no round"
@@ -254,7 +263,7 @@ impl fmt::Display for Reason {
 
 /// Whether a function is checked under good phases.
 pub(crate) fn is_liveness(kind: &SpecKind) -> bool {
-    matches!(kind, SpecKind::Progress { .. } | SpecKind::Termination)
+    matches!(kind, SpecKind::Progress { .. }) || kind.is_goal()
 }
 
 /// What the passes of a check have done, by the numbers of the specification functions.
@@ -264,6 +273,8 @@ pub(crate) struct Coverage {
     pub(crate) examined: BTreeSet<usize>,
     /// Functions that a pass left undecided.
     doubts: BTreeMap<usize, Reason>,
+    /// All reasons that were given, also those that a lesser one hides.
+    given: BTreeSet<(usize, Reason)>,
 }
 
 impl Coverage {
@@ -271,6 +282,19 @@ impl Coverage {
     /// passes does not matter.
     pub(crate) fn doubt(&mut self, spec: usize, reason: Reason) {
         self.doubts.entry(spec).and_modify(|known| *known = reason.min(*known)).or_insert(reason);
+        self.given.insert((spec, reason));
+    }
+
+    /// Why `spec` is undecided.
+    pub(crate) fn reason(&self, spec: usize) -> Option<Reason> {
+        self.doubts.get(&spec).copied()
+    }
+
+    /// Takes back one reason for which `spec` is undecided. The others stay.
+    pub(crate) fn withdraw(&mut self, spec: usize, reason: Reason) {
+        self.given.remove(&(spec, reason));
+        self.doubts.remove(&spec);
+        self.doubts.extend(self.given.iter().find(|(of, _)| *of == spec).copied());
     }
 
     /// Records that every function with a `wanted` mark is undecided.
@@ -293,12 +317,14 @@ impl Coverage {
     pub(crate) fn without(&self, reason: Reason) -> Coverage {
         let mut rest = self.clone();
         rest.doubts.retain(|_, known| *known != reason);
+        rest.given.retain(|(_, known)| *known != reason);
         rest
     }
 
     pub(crate) fn merge(&mut self, other: &Coverage) {
         self.examined.extend(&other.examined);
         other.doubts.iter().for_each(|(spec, reason)| self.doubt(*spec, *reason));
+        self.given.extend(&other.given);
     }
 
     /// The result for each marked function of `a`. `violated` tells by name; `skipped` tells why no
@@ -318,16 +344,18 @@ impl Coverage {
                     (None, Some(reason)) => Status::Unknown(*reason),
                     (None, None) => Status::NotReached,
                 },
-                SpecKind::RestartLimit | SpecKind::Helper => continue,
+                SpecKind::RestartLimit | SpecKind::Rank { .. } | SpecKind::Helper => continue,
                 _ if violated(&spec.name) => Status::Violated,
                 SpecKind::Initial
                 | SpecKind::Resilience
                 | SpecKind::Safety
+                | SpecKind::Fair { .. }
                 | SpecKind::Liveness { .. } => Status::Assumed,
                 SpecKind::Property
                 | SpecKind::Lemma { .. }
                 | SpecKind::Invariant(_)
                 | SpecKind::Progress { .. }
+                | SpecKind::TerminationOfEach
                 | SpecKind::Termination => match (skipped(&spec.kind), self.doubts.get(&k)) {
                     (Some(reason), _) => Status::NotCovered(reason),
                     (None, Some(reason)) => Status::Unknown(*reason),
@@ -341,6 +369,7 @@ impl Coverage {
                 status,
                 witness: None,
                 stall: None,
+                scope: None,
                 gap: None,
             });
         }

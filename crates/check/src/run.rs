@@ -9,6 +9,7 @@ pub mod engines;
 pub(crate) mod gaps;
 mod glance;
 mod lasso;
+mod loops;
 pub mod onward;
 mod period;
 pub mod search;
@@ -29,7 +30,8 @@ use crate::note::Note;
 use crate::options::{CheckError, Options, Values};
 use crate::predicate::{Rule, Unsupported, of_round};
 use crate::quorums::tightest;
-use crate::requirement::{Assessment, Reason, is_liveness};
+use crate::requirement::{Assessment, Reason, Status, is_liveness};
+use crate::scope::Scope;
 use crate::text::{Engine, Facts};
 use crate::violation::Violation;
 use assemble::assemble;
@@ -42,6 +44,7 @@ use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Datum, Sort};
+use std::collections::BTreeMap;
 
 /// The figures of one size and one value of the parameters.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -218,7 +221,8 @@ pub(crate) fn stages(a: &Algorithm) -> Vec<usize> {
     };
     let numbers =
         crate::step::distinct(a.specs.iter().filter_map(|spec| number(&spec.kind)).collect());
-    let has_predicate = a.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Liveness { .. }));
+    let has_predicate = a.has_fairness()
+        || a.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Liveness { .. }));
     if numbers.is_empty() && has_predicate { vec![1] } else { numbers }
 }
 
@@ -307,6 +311,7 @@ fn assess_with(
             ));
         }
     }
+    loops::decide(batch, &mut sweep, loops::Effort::Phases)?;
     search::probes::after_check(batch, monitor, &mut sweep);
     let mut assessment = assessment(batch, sweep);
     assessment.scope.retain(|scope| Some(scope.n) != cut_short);
@@ -324,8 +329,17 @@ fn default_sizes(
 /// The report and the result for each marked function.
 fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     let (a, options) = (batch.machine.algorithm(), batch.options);
-    let Sweep { rows, violations, left_out, incomplete, forged, notes, ended_early, probes } =
-        sweep;
+    let Sweep {
+        rows,
+        violations,
+        left_out,
+        incomplete,
+        forged,
+        notes,
+        ended_early,
+        probes,
+        mut goal_scopes,
+    } = sweep;
     let is_finished = |n: usize| {
         left_out.iter().all(|row| row.n != n)
             && incomplete.as_ref().is_none_or(|stopped| stopped.n != n)
@@ -350,11 +364,8 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
         {
             Some(Reason::GoalsOnly)
         }
-        SpecKind::Termination if stages(a).is_empty() => {
-            let is_own = a
-                .specs
-                .iter()
-                .any(|spec| spec.kind == SpecKind::Termination && spec.problem.is_none());
+        _ if kind.is_goal() && stages(a).is_empty() => {
+            let is_own = a.specs.iter().any(|spec| spec.kind.is_goal() && spec.problem.is_none());
             Some(if is_own { Reason::NoLivenessPredicate } else { Reason::SafetyOnly })
         }
         _ => None,
@@ -363,6 +374,13 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     let mut requirements = coverage.requirements(a, violated, skipped);
     report.notes.extend(batch.add_witnesses(&rows, &mut requirements).into_iter().map(Note::Scope));
     stall::attach(&rows, &mut requirements);
+    for goal in requirements.iter_mut().filter(|it| it.kind.is_goal() && it.status == Status::Holds)
+    {
+        goal.scope = goal_scopes.remove(&goal.name);
+        let notes =
+            batch.text.program().map(|it| loops::circular_assumptions(it.typed(), &goal.name));
+        report.notes.extend(notes.into_iter().flatten().map(Note::Scope));
+    }
 
     let mut assessment =
         Assessment { report, requirements, incomplete, scope, cuts, contents: vec![] };
@@ -401,6 +419,8 @@ struct Sweep {
     /// A violation ended a row before it was complete.
     ended_early: bool,
     probes: Vec<Probe>,
+    /// By the name of a termination: the bounds of its search for fair loops.
+    goal_scopes: BTreeMap<String, Vec<Scope>>,
 }
 
 /// A row that was not finished, and whose absence does not end the check.

@@ -461,13 +461,18 @@ fn leader_at_boundary(typed: &Typed) -> bool {
         | SpecKind::Lemma { .. }
         | SpecKind::Initial
         | SpecKind::Termination
+        | SpecKind::TerminationOfEach
+        | SpecKind::Fair { .. }
         | SpecKind::Sometimes
         | SpecKind::RestartLimit
         | SpecKind::Helper => true,
         SpecKind::Invariant(Boundary::Phase | Boundary::Always) => true,
         SpecKind::Invariant(Boundary::Before(rounds)) => first(rounds),
         SpecKind::Progress { before, .. } => before.is_empty() || first(before),
-        SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Resilience => false,
+        SpecKind::Safety
+        | SpecKind::Liveness { .. }
+        | SpecKind::Resilience
+        | SpecKind::Rank { .. } => false,
     };
     typed
         .specs

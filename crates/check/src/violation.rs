@@ -22,6 +22,8 @@ pub struct Violation {
     /// The first round of the loop, if the run never terminates: the states after the last round
     /// are those before this one.
     pub loop_start: Option<usize>,
+    /// The loop ends with larger numbers than it began with, and so does each further lap.
+    pub loop_grows: bool,
     /// The process that `ready` blocks in the good round after the run.
     pub blocked: Option<Pid>,
     /// For a vacuous specification, the assumptions that nothing satisfies.
@@ -57,8 +59,18 @@ impl Violation {
         explanation: String,
         run: Counterexample,
     ) -> Violation {
-        let (loop_start, blocked, unsatisfied, request) = Default::default();
-        Violation { property, kind, explanation, run, loop_start, blocked, unsatisfied, request }
+        let (loop_start, loop_grows, blocked, unsatisfied, request) = Default::default();
+        Violation {
+            property,
+            kind,
+            explanation,
+            run,
+            loop_start,
+            loop_grows,
+            blocked,
+            unsatisfied,
+            request,
+        }
     }
 
     /// Whether it violates the function `name`, or finds that assumption unsatisfiable.

@@ -8,6 +8,7 @@ mod collections;
 mod corrupted;
 mod diagrams;
 mod domains;
+mod fairness;
 mod forged;
 mod limits;
 mod modelling;

@@ -284,6 +284,9 @@ pub(crate) fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Val
     }
     out["why"] = json!(Reason::of_violation(&*entry.machine, v).map(|reason| reason.json()));
     out["loop_start"] = json!(v.loop_start);
+    if v.loop_grows {
+        out["loop_grows"] = json!(true);
+    }
     if let Some(Timeline(spans)) = timeline(entry, v) {
         out["operations"] = spans.into_iter().map(span_json).collect();
     }

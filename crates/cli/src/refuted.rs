@@ -7,10 +7,13 @@
 //! wrong algorithm from an invariant that is too weak. Only a claim that a run violates is called
 //! refuted in the text; the others are not proved.
 
+mod ranks;
+mod steps;
+
 use crate::check::for_proof::Violations;
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::registry::Entry;
-use crate::show::{program, table};
+use crate::show::program;
 use crate::stage::{stage, times};
 use heardof_check::cuts::Cuts;
 use heardof_check::limits::Cause;
@@ -28,12 +31,12 @@ use heardof_core::machine::Machine;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
 use heardof_prove::effort::SLACK;
 use heardof_prove::finite::Model;
-use heardof_prove::finite::broken::Broken;
 use heardof_prove::name::Topic;
 use heardof_prove::prove::{Proof, Verdict};
 use heardof_prove::refutation::{self, Explanation, Replay};
 use serde_json::{Value, json};
 use std::time::Duration;
+use steps::{broken_json, broken_step, told};
 
 /// A refuted condition, explained.
 #[derive(Clone)]
@@ -418,6 +421,10 @@ fn advice(
             command(check)
         );
     }
+    let stall = found(&|kind, name| kind == ViolationKind::Liveness && name == about);
+    if let Some(advice) = ranks::advice(condition, stall.map(|(_, check)| check)) {
+        return advice;
+    }
     if condition.kind == ConditionKind::Liveness
         && let Some((name, check)) =
             found(&|kind, _| kind == ViolationKind::Liveness || kind == ViolationKind::Vacuous)
@@ -508,8 +515,8 @@ fn strengthening(
     if matches!(condition.topic(), Some(Topic::Consecutive { .. })) {
         return format!(
             "two good phases in a row do not reach `{about}` from this state: if it takes more, \
-             state one `#[progress]` stage for each; if no run reaches the state, strengthen the \
-             invariants. {stronger}"
+             add a `#[rank({about})]` or one `#[progress]` stage for each; if no run reaches the \
+             state, strengthen the invariants. {stronger}"
         );
     }
     match condition.kind {
@@ -626,20 +633,10 @@ impl Refuted {
                 .join(", ")
         ));
         lines.extend(tables.iter().map(|(name, value)| format!("  {name}: {value}")));
-        lines.extend(table(&self.explanation.table).lines().map(|line| format!("    {line}")));
-        match &self.explanation.broken {
-            Ok(broken) => {
-                let doc = if self.doc.is_empty() {
-                    String::new()
-                } else {
-                    format!(", “{}”", self.doc)
-                };
-                lines.push(format!("  broken: part of `{}`{doc}", self.about));
-                lines.extend(broken.lines().iter().map(|line| format!("    {line}")));
-            }
-            Err(why) => lines
-                .push(format!("  broken: `{}`; the failing part is unknown: {why}", self.about)),
-        }
+        lines.extend(match &self.explanation.story {
+            Some(story) => told(story),
+            None => broken_step(&self.explanation, &self.about, &self.doc),
+        });
         lines.push(match &self.replay {
             Replay::Same if self.is_overflow => {
                 "  replayed: the program overflows in this round".into()
@@ -676,7 +673,7 @@ impl Refuted {
             "about": self.about, "constants": Value::Object(constants.collect()), "processes": rows.iter().map(row).collect::<Vec<_>>(),
             "broken": self.explanation.broken.as_ref().map_or_else(|why| json!({ "unknown": why }), broken_json), "replay": replay,
             "checked": runs, "unmentioned": self.explanation.unmentioned, "unrelated": self.explanation.unrelated, "advice": self.advice,
-            "has_run": self.has_run, "is_initial": self.is_initial,
+            "has_run": self.has_run, "is_initial": self.is_initial, "story": self.explanation.story.as_ref().map(told),
         })
     }
     /// Whether a run violates the claim of the condition.
@@ -687,14 +684,6 @@ impl Refuted {
     pub(crate) fn name(&self) -> &str {
         &self.name
     }
-}
-
-fn broken_json(broken: &Broken) -> Value {
-    let with = broken.with.iter().map(|(name, value)| (name.clone(), json!(value)));
-    json!({
-        "with": Value::Object(with.collect()), "premises": broken.premises, "part": broken.part, "figures": broken.figures,
-        "because": broken.because.iter().map(broken_json).collect::<Vec<_>>(), "other_choices": broken.others,
-    })
 }
 
 #[cfg(test)]

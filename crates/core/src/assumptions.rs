@@ -137,6 +137,7 @@ pub fn marked(typed: &Typed) -> Vec<Assumption> {
             SpecKind::Initial => (Kind::Initial, Guarantee::NotGuaranteed, " of the first states"),
             SpecKind::Safety if waits => (Kind::Safety, Guarantee::Enforced, " by waiting"),
             SpecKind::Safety => (Kind::Safety, Guarantee::NotGuaranteed, " of every round"),
+            SpecKind::Fair { .. } => (Kind::Liveness, Guarantee::NotGuaranteed, " again and again"),
             SpecKind::Liveness { .. } => (Kind::Liveness, Guarantee::NotGuaranteed, " eventually"),
             _ => continue,
         };

@@ -193,7 +193,9 @@ impl Claim {
             SpecKind::Property | SpecKind::Invariant(_) | SpecKind::Lemma { .. } => {
                 Some(Claim::Safety)
             }
-            SpecKind::Progress { .. } | SpecKind::Termination => Some(Claim::Liveness),
+            SpecKind::Progress { .. } | SpecKind::Termination | SpecKind::TerminationOfEach => {
+                Some(Claim::Liveness)
+            }
             _ => None,
         }
     }

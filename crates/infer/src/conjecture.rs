@@ -11,6 +11,7 @@ use crate::survey::MAX_PROCESSES;
 use crate::system::System;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::OpenGoal;
+use heardof_prove::name::Topic;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The work of a glance at all requirements, in propagations.
@@ -21,6 +22,13 @@ const LIVENESS_WORK: u64 = 30_000_000;
 const INDUCTIVE_WORK: u64 = 20_000_000;
 /// The same for the removal of needless clauses.
 const MINIMIZING_WORK: u64 = 50_000_000;
+
+/// Whether a condition is about liveness, and not about a rank. The invariants of a rank are sought
+/// like those of a property.
+fn is_of_stage(goal: &OpenGoal) -> bool {
+    goal.condition.kind == ConditionKind::Liveness
+        && !matches!(goal.condition.topic(), Some(Topic::NeverRises { .. } | Topic::Falls { .. }))
+}
 
 /// The conditions of one requirement, or those about the definedness of the algorithm.
 struct Group {
@@ -73,11 +81,10 @@ pub(crate) struct Conjecturer<'a> {
 impl<'a> Conjecturer<'a> {
     pub(crate) fn new(system: &'a System, budget: &'a Budget<'a>) -> Self {
         let search = Search::new(system);
-        let is_liveness = |goal: &OpenGoal| goal.condition.kind == ConditionKind::Liveness;
         let Pass { work, levels, .. } = *system.pass;
         let mut groups: Vec<((bool, &Option<String>), Group)> = vec![];
         for (number, goal) in system.open.goals.iter().enumerate() {
-            let key = (is_liveness(goal), &goal.requirement);
+            let key = (is_of_stage(goal), &goal.requirement);
             let position =
                 groups.iter().position(|(known, _)| *known == key).unwrap_or_else(|| {
                     groups.push((
@@ -103,7 +110,7 @@ impl<'a> Conjecturer<'a> {
             }
         }
         // Definedness comes first, because the formulas of a round say nothing true without it.
-        groups.sort_by_key(|((is_liveness, requirement), _)| (*is_liveness, requirement.is_some()));
+        groups.sort_by_key(|((is_of_stage, requirement), _)| (*is_of_stage, requirement.is_some()));
         Conjecturer {
             system,
             account: budget.account(),
@@ -216,18 +223,14 @@ impl<'a> Conjecturer<'a> {
             .is_some()
     }
 
-    /// The requirements, apart from those about liveness, that a conjecture does not imply. `None`
+    /// The requirements, apart from those about stages, that a conjecture does not imply. `None`
     /// stands for definedness.
     pub(crate) fn lacking(&self, conjecture: &Conjecture) -> BTreeSet<Option<String>> {
         let is_implied = |goal: &OpenGoal| {
             conjecture.implied.iter().any(|(names, _)| names.contains(&goal.condition.name))
         };
-        let goals = self
-            .system
-            .open
-            .goals
-            .iter()
-            .filter(|goal| goal.condition.kind != ConditionKind::Liveness && !is_implied(goal));
+        let goals =
+            self.system.open.goals.iter().filter(|goal| !is_of_stage(goal) && !is_implied(goal));
         goals.map(|goal| goal.requirement.clone()).collect()
     }
 }

@@ -34,7 +34,7 @@ type Stage = BTreeSet<usize>;
 /// Whether the algorithm claims termination, and has no stages that could imply it.
 pub(crate) fn are_lacking(algorithm: &Algorithm, system: &System) -> bool {
     let has = |test: fn(&SpecKind) -> bool| algorithm.specs.iter().any(|spec| test(&spec.kind));
-    has(|kind| *kind == SpecKind::Termination)
+    has(SpecKind::is_goal)
         && has(|kind| matches!(kind, SpecKind::Liveness { .. }))
         && !has(|kind| matches!(kind, SpecKind::Progress { .. }))
         && terminations(algorithm, system).is_empty()
@@ -43,7 +43,7 @@ pub(crate) fn are_lacking(algorithm: &Algorithm, system: &System) -> bool {
 /// The goals that say that the algorithm terminates.
 fn terminations(algorithm: &Algorithm, system: &System) -> Vec<usize> {
     let is_termination =
-        |name: &String| algorithm.spec(name).is_some_and(|spec| spec.kind == SpecKind::Termination);
+        |name: &String| algorithm.spec(name).is_some_and(|spec| spec.kind.is_goal());
     let goals = &system.open.goals;
     let is_wanted = |goal: &usize| {
         goals[*goal].condition.kind == ConditionKind::Liveness

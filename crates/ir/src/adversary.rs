@@ -78,7 +78,12 @@ pub fn with_late_messages(algorithm: &Algorithm, count: u8) -> Algorithm {
         let has_property = algorithm.specs.iter().any(|spec| spec.kind == SpecKind::Property);
         let is_kept = |spec: &SpecText| match spec.kind {
             SpecKind::Invariant(_) | SpecKind::Lemma { .. } => !has_property,
-            SpecKind::Liveness { .. } | SpecKind::Progress { .. } | SpecKind::Termination => false,
+            SpecKind::Liveness { .. }
+            | SpecKind::Progress { .. }
+            | SpecKind::Termination
+            | SpecKind::TerminationOfEach
+            | SpecKind::Fair { .. }
+            | SpecKind::Rank { .. } => false,
             SpecKind::Initial
             | SpecKind::Resilience
             | SpecKind::Safety

@@ -65,6 +65,7 @@ pub fn expand_marks(algorithm: &mut Algorithm) {
         let (SpecKind::Lemma { rounds: named }
         | SpecKind::Invariant(Boundary::Before(named))
         | SpecKind::Liveness { rounds: named, .. }
+        | SpecKind::Fair { rounds: named, .. }
         | SpecKind::Progress { before: named, .. }) = &mut spec.kind
         else {
             continue;

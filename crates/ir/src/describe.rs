@@ -8,6 +8,7 @@ mod names;
 mod pool;
 mod references;
 mod roles;
+mod wrapped;
 
 pub use composed::Contained;
 pub use names::check_requirement_names;
@@ -373,7 +374,7 @@ fn draft(
         let function = reader.read(&source)?.pop();
         let function =
             function.ok_or(DescribeError::Missing { of: name.clone(), function: "body" })?;
-        specs.push(SpecText { name, kind, speaks, problem, doc, function });
+        specs.push(wrapped::wrapped(SpecText { name, kind, speaks, problem, doc, function }));
     }
     let mut algorithm = Algorithm {
         name: texts.name,

@@ -24,6 +24,7 @@ pub use heardof_model::{
     Context, Datum, Mailbox, Map, Phase, Pid, Set, Sort, broadcast, broadcast_some, implies, named,
     silent, to, to_all,
 };
+pub use heardof_model::{HeardOf, System};
 pub use probes::*;
 // Lists texts that only `#[pure]` provides. The comparison with rustc replaces this macro.
 pub use std::vec as helpers;

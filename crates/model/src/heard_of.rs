@@ -157,6 +157,12 @@ impl<P: Process> HeardOf<P> {
     pub fn uniform(&self) -> bool {
         self.data.uniform()
     }
+    /// As a conjunct of a `#[liveness]` or `#[fair]` function: no message of this round is late,
+    /// and no process restarts in it. The tools restrict the adversary accordingly. Compiled code
+    /// sees neither fault, so there it is true.
+    pub fn is_calm(&self) -> bool {
+        true
+    }
     /// The size of the smallest heard-of set.
     pub fn min_len(&self) -> usize {
         self.data.min_len()

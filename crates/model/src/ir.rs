@@ -337,6 +337,23 @@ pub enum SpecKind {
     },
     /// `#[termination]`: what the last stage must imply.
     Termination,
+    /// `#[termination]` with a process: each process reaches it, not all at the same time.
+    TerminationOfEach,
+    /// `#[fair(..)]`: it holds in these rounds of infinitely many phases, whatever the other
+    /// predicates do.
+    Fair {
+        /// The rounds it speaks of; empty: every round.
+        rounds: Vec<String>,
+        /// Whether it takes a process, and so is a separate assumption for each.
+        is_for_each: bool,
+    },
+    /// `#[rank(goal)]`: it never rises until the goal holds, and falls under a fair event.
+    Rank {
+        /// The name of a `#[termination]` function.
+        goal: String,
+        /// Whether it takes the process of the goal.
+        is_for_each: bool,
+    },
     /// `#[sometimes]`: some reachable state, or some step, has to satisfy it.
     Sometimes,
     /// `#[restart_limit]`: a restart leads only to states that satisfy it.
@@ -361,10 +378,25 @@ impl SpecKind {
             SpecKind::Invariant(_) => "invariant",
             SpecKind::Liveness { .. } => "liveness",
             SpecKind::Progress { .. } => "progress",
-            SpecKind::Termination => "termination",
+            SpecKind::Termination | SpecKind::TerminationOfEach => "termination",
+            SpecKind::Fair { .. } => "fair",
+            SpecKind::Rank { .. } => "rank",
             SpecKind::Sometimes => "sometimes",
             SpecKind::RestartLimit => "restart_limit",
             SpecKind::Helper => "",
+        }
+    }
+
+    /// Whether it is a `#[termination]`, with or without a process.
+    pub fn is_goal(&self) -> bool {
+        matches!(self, SpecKind::Termination | SpecKind::TerminationOfEach)
+    }
+
+    /// Whether the written function takes a process. Its text quantifies over that process.
+    pub fn is_for_each(&self) -> bool {
+        match self {
+            SpecKind::Fair { is_for_each, .. } | SpecKind::Rank { is_for_each, .. } => *is_for_each,
+            kind => *kind == SpecKind::TerminationOfEach,
         }
     }
 
@@ -508,13 +540,17 @@ impl Algorithm {
     pub fn restart_limits(&self) -> impl Iterator<Item = (usize, &SpecText)> {
         self.specs.iter().enumerate().filter(|(_, spec)| spec.kind == SpecKind::RestartLimit)
     }
-    /// Whether every phase is good from some phase on: it has `#[liveness]` predicates, and all are
-    /// `eventually_always`.
+    /// Whether it has a `#[fair]` function.
+    pub fn has_fairness(&self) -> bool {
+        self.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Fair { .. }))
+    }
+    /// Whether every phase is good from some phase on: it has `#[liveness]` predicates, all are
+    /// `eventually_always`, and no function is `#[fair]`.
     pub fn has_consecutive_good_phases(&self) -> bool {
         let mut predicates = self
             .specs
             .iter()
-            .filter(|spec| matches!(spec.kind, SpecKind::Liveness { .. }))
+            .filter(|spec| matches!(spec.kind, SpecKind::Liveness { .. } | SpecKind::Fair { .. }))
             .peekable();
         predicates.peek().is_some() && predicates.all(|spec| spec.kind.is_eventually_always())
     }

@@ -18,6 +18,12 @@ heardof_core::bugs! {
     ChoiceDrawnOut "choice-drawn-out",
     /// A termination may rest on hearing processes that have halted.
     HaltedHeard "halted-heard",
+    /// A rank may rise in the phases between fair events.
+    RankMayRise "rank-may-rise",
+    /// All fair events are assumed to happen in the same phase.
+    EventsCoincide "events-coincide",
+    /// Only the first component of a rank must not rise.
+    OnlyFirstComponent "only-first-component",
     /// The number of a phase stands in the place of a count.
     PhaseIsCount "phase-is-count",
     /// The axiom of `ranked` also covers a negative rank, which `len() - 1` is for an empty mailbox

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | [`lower`], [`condition`], [`origin`] | the conditions of an algorithm, and where their hypotheses come from |
 //! | [`prove`], `portfolio`, [`ways`], [`mod@slice`] | the attempts at each condition, their order, and the hypotheses that they use |
+//! | `ranking`, `written` | the events that may lower a rank; ranks and fair functions, evaluated for one process |
 //! | [`requirement`] | the verdict on each marked function of the specification |
 //! | [`crosscheck`] | the formulas, compared with executions of the algorithm |
 //! | [`vacuity`], [`witness`] | whether hypotheses can be true, and runs within the assumptions |
@@ -30,12 +31,14 @@ pub mod notation;
 pub mod origin;
 mod portfolio;
 pub mod prove;
+mod ranking;
 pub mod refutation;
 pub mod requirement;
 pub mod slice;
 pub mod vacuity;
 pub mod ways;
 pub mod witness;
+mod written;
 
 pub use heardof_logic::{
     clause, clock, effort, finite, ground, keys, limit, sexp, smtlib, solve, solver, term,

@@ -4,7 +4,7 @@
 //! every claim of the specification, over symbols named after the algorithm's fields. `symbols`
 //! turns sorts into symbols. `eval` turns expressions into terms, with `patterns`, `operators`, and
 //! `builtins` for the operations of the table. `rounds` makes the relation of a round.
-//! `conditions`, `liveness`, `halted` and `duties` put hypotheses and goals together.
+//! `conditions`, `liveness`, `ranks`, `halted` and `duties` put hypotheses and goals together.
 //!
 //! Worked example: One-Third Rule's `inductive/Exchange/locked` assumes the invariants over `x`,
 //! `has_decision`, `decision`, the relation
@@ -93,6 +93,7 @@ mod options;
 mod panics;
 mod patterns;
 mod ranges;
+mod ranks;
 pub(crate) mod record;
 mod requests;
 pub(crate) mod reserved;

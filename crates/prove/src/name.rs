@@ -42,6 +42,10 @@ pub enum Topic<'a> {
     Termination { claim: &'a str },
     /// `liveness/consecutive/CLAIM`: two good phases in a row reach a termination.
     Consecutive { claim: &'a str },
+    /// `liveness/never_rises/CLAIM`: no phase raises the rank of a termination that does not hold.
+    NeverRises { claim: &'a str },
+    /// `liveness/falls/CLAIM`: for each value of that rank, some fair event lowers it.
+    Falls { claim: &'a str },
 }
 
 /// The name of a condition: `TOPIC[.CONJUNCT][#OCCURRENCE]`.
@@ -97,6 +101,8 @@ impl<'a> Topic<'a> {
             ["loop", step] => Topic::LoopStep { line: step.strip_prefix("step@")?.parse().ok()? },
             ["liveness", "termination", claim] => Topic::Termination { claim },
             ["liveness", "consecutive", claim] => Topic::Consecutive { claim },
+            ["liveness", "never_rises", claim] => Topic::NeverRises { claim },
+            ["liveness", "falls", claim] => Topic::Falls { claim },
             ["liveness", "halted", round, claim] => Topic::Halted { round, claim },
             ["liveness", round, "any_phase"] => Topic::AnyPhase { round },
             ["liveness", stage, "stays", claim] => {
@@ -125,6 +131,8 @@ impl<'a> Topic<'a> {
             | Topic::Stays { claim, .. }
             | Topic::Halted { claim, .. }
             | Topic::Termination { claim }
+            | Topic::NeverRises { claim }
+            | Topic::Falls { claim }
             | Topic::Consecutive { claim } => Some(claim),
             Topic::Defined { .. } | Topic::LoopStep { .. } | Topic::AnyPhase { .. } => None,
         }
@@ -146,6 +154,8 @@ impl<'a> Topic<'a> {
             Topic::Initial { .. }
             | Topic::LoopStep { .. }
             | Topic::Termination { .. }
+            | Topic::NeverRises { .. }
+            | Topic::Falls { .. }
             | Topic::Consecutive { .. } => None,
         }
     }
@@ -212,6 +222,8 @@ impl fmt::Display for Topic<'_> {
             Topic::Halted { round, claim } => write!(f, "liveness/halted/{round}/{claim}"),
             Topic::Termination { claim } => write!(f, "liveness/termination/{claim}"),
             Topic::Consecutive { claim } => write!(f, "liveness/consecutive/{claim}"),
+            Topic::NeverRises { claim } => write!(f, "liveness/never_rises/{claim}"),
+            Topic::Falls { claim } => write!(f, "liveness/falls/{claim}"),
         }
     }
 }
@@ -240,6 +252,8 @@ mod tests {
             ("loop/step@20.2", None, None),
             ("liveness/2/Vote/ready", Some("Vote"), Some("ready")),
             ("liveness/1/stays/chosen/Vote", Some("Vote"), Some("chosen")),
+            ("liveness/never_rises/served", None, Some("served")),
+            ("liveness/falls/served", None, Some("served")),
             ("liveness/Vote/any_phase", Some("Vote"), None),
             ("liveness/halted/Vote/quorum", Some("Vote"), Some("quorum")),
         ] {

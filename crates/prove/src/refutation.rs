@@ -15,10 +15,12 @@
 mod choices;
 mod given;
 mod numbered;
+mod phases;
 mod read;
 mod replay;
 mod scale;
 
+pub use phases::{Episode, Story};
 pub use replay::witness::{Act, Witness, starts_initially, witness};
 pub use replay::{Replay, is_forged_overflow, replay};
 
@@ -50,6 +52,8 @@ pub struct Explanation {
     pub tabulated: Vec<String>,
     /// A heading and a row for each process.
     pub table: Vec<Vec<String>>,
+    /// For a condition over whole phases: what reports show in place of the table and `broken`.
+    pub story: Option<Story>,
     /// The part of the goal that is false, or why it could not be found.
     pub broken: Result<Broken, String>,
     /// Fields of the state that decide what the condition does, and that no invariant assumed in it
@@ -90,6 +94,7 @@ pub fn explain(
         constants,
         tabulated,
         table: table(reader, algorithm),
+        story: phases::story(reader, algorithm, condition),
         broken,
         unmentioned: uses.unmentioned(),
         unrelated: uses.unrelated(),
@@ -100,6 +105,9 @@ pub fn explain(
             .map(String::from)
             .collect(),
     };
+    if explanation.story.is_some() {
+        explanation.constants.retain(|(name, _)| phases::is_of_source(reader, name));
+    }
     if let Some(scale) = Scale::of(&problem.terms, model) {
         explanation.constants.retain(|(name, _)| name != LARGE);
         let texts = explanation

@@ -20,7 +20,7 @@ pub(crate) const COMPONENT: &str = "component/";
 pub(crate) enum Subject {
     /// The function of the specification with this index.
     Spec(usize),
-    /// Every `#[progress]` and `#[termination]` function.
+    /// Every `#[progress]`, `#[termination]` and `#[rank]` function.
     Liveness,
     /// The algorithm itself, and with it every claim.
     Algorithm,
@@ -131,15 +131,27 @@ fn is_claim(kind: &SpecKind) -> bool {
         | SpecKind::Lemma { .. }
         | SpecKind::Invariant(_)
         | SpecKind::Progress { .. }
+        | SpecKind::TerminationOfEach
+        | SpecKind::Rank { .. }
         | SpecKind::Termination => true,
         SpecKind::Initial
         | SpecKind::Resilience
         | SpecKind::Safety
         | SpecKind::Liveness { .. }
+        | SpecKind::Fair { .. }
         | SpecKind::Sometimes
         | SpecKind::RestartLimit
         | SpecKind::Helper => false,
     }
+}
+
+/// Whether a claim is about the runs that satisfy the assumptions of liveness.
+pub(crate) fn is_about_progress(kind: &SpecKind) -> bool {
+    kind.is_goal() || matches!(kind, SpecKind::Progress { .. } | SpecKind::Rank { .. })
+}
+
+fn is_rank_of(rank: &SpecText, spec: &SpecText) -> bool {
+    matches!(&rank.kind, SpecKind::Rank { goal, .. } if *goal == spec.name)
 }
 
 /// Whether the specification claims this function. It claims the termination that a problem brings
@@ -147,7 +159,11 @@ fn is_claim(kind: &SpecKind) -> bool {
 pub(crate) fn claims(algorithm: &Algorithm, spec: &SpecText) -> bool {
     let is_inherited_termination = spec.kind == SpecKind::Termination && spec.problem.is_some();
     let is_about_liveness = |other: &SpecText| match other.kind {
-        SpecKind::Liveness { .. } | SpecKind::Progress { .. } => true,
+        SpecKind::Liveness { .. }
+        | SpecKind::Progress { .. }
+        | SpecKind::Fair { .. }
+        | SpecKind::Rank { .. }
+        | SpecKind::TerminationOfEach => true,
         SpecKind::Termination => other.problem.is_none(),
         _ => false,
     };
@@ -181,10 +197,14 @@ impl Requirements {
                 SpecKind::Safety => problem.assumed.contains(&spec.name),
                 _ => !is_claim(&spec.kind),
             };
-            let is_liveness =
-                matches!(spec.kind, SpecKind::Progress { .. } | SpecKind::Termination);
-            let is_own = |subject: Subject| {
-                subject == Subject::Spec(index) || subject == Subject::Liveness && is_liveness
+            // A goal and its rank are proved together, or not at all.
+            let is_own = |subject: Subject| match subject {
+                Subject::Spec(other) => {
+                    let other_spec = &algorithm.specs[other];
+                    other == index || is_rank_of(spec, other_spec) || is_rank_of(other_spec, spec)
+                }
+                Subject::Liveness => is_about_progress(&spec.kind),
+                Subject::Algorithm => false,
             };
             let conditions: Vec<&Condition> =
                 problem.conditions.iter().filter(|condition| is_own(subject(condition))).collect();

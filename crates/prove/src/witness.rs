@@ -11,6 +11,7 @@
 //! |---|---|
 //! | `model` | the assumptions, and the execution of one round |
 //! | `starts`, `adversary` | propose initial states and rounds |
+//! | `fairness` | lists the fair events, and tells whether one happens |
 //! | `walk` | searches for one run |
 //! | `elements`, `event` | search for a run with each role, request and fault that is declared |
 //! | `runs`, `clients` | random runs, and the calls that they serve |
@@ -20,6 +21,7 @@ mod adversary;
 mod clients;
 mod elements;
 mod event;
+mod fairness;
 mod horizon;
 mod mentions;
 mod model;
@@ -29,7 +31,7 @@ mod walk;
 
 pub use runs::random_runs;
 
-use crate::requirement::{Requirement, Status};
+use crate::requirement::{Requirement, Status, is_about_progress};
 use elements::Elements;
 use heardof_core::coverage::{Claim, Element, Gap};
 use heardof_core::ir::{SpecKind, schedule};
@@ -95,6 +97,8 @@ pub enum Missing {
     GoodPhases,
     /// Runs reach the good phases, but the predicates ended each of them.
     LastingGoodPhases,
+    /// Runs reach the good phases, but in none did this fair event happen again and again.
+    FairEvent(String),
     /// No run was found with a role, a request or a fault that the algorithm declares.
     Element(Gap),
 }
@@ -157,12 +161,14 @@ impl Witnesses {
         let Some(missing) = &self.missing else { return };
         let has_runs = match missing {
             Missing::Element(gap) => gap.claim == Claim::Liveness,
-            _ => matches!(missing, Missing::GoodPhases | Missing::LastingGoodPhases),
+            _ => matches!(
+                missing,
+                Missing::GoodPhases | Missing::LastingGoodPhases | Missing::FairEvent(_)
+            ),
         };
 
         for (requirement, status) in requirements {
-            let is_liveness =
-                matches!(requirement.kind, SpecKind::Progress { .. } | SpecKind::Termination);
+            let is_liveness = is_about_progress(&requirement.kind);
             if *status == Status::Proved && (is_liveness || !has_runs) {
                 *status = Status::Unknown(missing.to_string());
             }
@@ -213,6 +219,11 @@ impl fmt::Display for Missing {
             ),
             Missing::GoodPhases => f.write_str(
                 "no run was found that reaches the good phases; check the `#[liveness]` predicates",
+            ),
+            Missing::FairEvent(event) => write!(
+                f,
+                "no run was found in which `{event}` holds again and again; check that the \
+                 `#[fair]` function can hold together with the `eventually_always` predicates"
             ),
             Missing::LastingGoodPhases => f.write_str(
                 "no run was found in which the `eventually_always` and `#[safety]` predicates \
@@ -344,7 +355,8 @@ fn beyond_network(model: &Model<'_>) -> Vec<String> {
     let history = STATE | TIME | Effects::PAST_KERNEL | Effects::INITIAL_STATE;
     let is_used = |k| model.good.iter().flat_map(|rules| &rules.rounds).any(|of| of.contains(&k));
     let specs = model.typed.specs.iter().enumerate().filter(|(k, spec)| {
-        is_used(*k) && spec.kind != SpecKind::Safety && spec.function.effects().intersects(history)
+        let is_assumed = is_used(*k) || matches!(spec.kind, SpecKind::Fair { .. });
+        is_assumed && spec.kind != SpecKind::Safety && spec.function.effects().intersects(history)
     });
     specs.map(|(_, spec)| spec.name.clone()).collect()
 }
@@ -371,7 +383,9 @@ fn good_run(model: &Model<'_>, effort: usize) -> Result<Witness, Missing> {
             if let Some(run) = walk.good_run(seed < starts.len(), fuel) {
                 return Ok(run);
             }
-            if walk.has_passed_good_phases {
+            if let Some(event) = walk.missed_event {
+                missing = Missing::FairEvent(event.name(model));
+            } else if walk.has_passed_good_phases {
                 missing = Missing::LastingGoodPhases;
             }
             if !fuel.spend(n) {

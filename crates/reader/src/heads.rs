@@ -170,7 +170,7 @@ fn is_value(ty: &Ty) -> bool {
 
 /// What a specification function speaks of.
 pub(crate) fn speaks(sig: &syn::Signature) -> Speaks {
-    let found: Vec<String> = sig.inputs.iter().map(speaks_of).collect();
+    let found: Vec<String> = sig.inputs.iter().map(speaks_of).filter(|it| it != "Pid").collect();
     match found.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
         ["System"] => Speaks::State,
         ["System", "System"] => Speaks::Step,

@@ -307,7 +307,7 @@ fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
 fn marked(world: &World<'_>, module: usize, m: &Marked, problem: Option<&str>) -> SpecSource {
     SpecSource {
         name: m.sig.ident.unraw().to_string(),
-        kind: kind(world, module, &m.mark),
+        kind: kind(world, module, &m.mark, heardof_syntax::valid::takes_process(&m.sig)),
         speaks: speaks(&m.sig),
         source: passage(world, module, std::slice::from_ref(&m.text)),
         problem: problem.map(str::to_string),
@@ -339,7 +339,7 @@ fn transferable(world: &World<'_>, module: usize, process: &ItemImpl) -> Option<
 }
 
 /// The mark as the core's kind.
-fn kind(world: &World<'_>, module: usize, mark: &Mark) -> ir::SpecKind {
+fn kind(world: &World<'_>, module: usize, mark: &Mark, is_for_each: bool) -> ir::SpecKind {
     let names = |paths: &[Path]| {
         let name = |path| {
             item_at(world, module, path)
@@ -355,6 +355,9 @@ fn kind(world: &World<'_>, module: usize, mark: &Mark) -> ir::SpecKind {
         MarkKind::RestartLimit => ir::SpecKind::RestartLimit,
         MarkKind::Property => ir::SpecKind::Property,
         MarkKind::Lemma(rounds) => ir::SpecKind::Lemma { rounds: names(rounds) },
+        MarkKind::Fair(rounds) => ir::SpecKind::Fair { rounds: names(rounds), is_for_each },
+        MarkKind::Rank(goal) => ir::SpecKind::Rank { goal: goal.unraw().to_string(), is_for_each },
+        MarkKind::Termination if is_for_each => ir::SpecKind::TerminationOfEach,
         MarkKind::Termination => ir::SpecKind::Termination,
         MarkKind::Invariant => ir::SpecKind::Invariant(Boundary::Phase),
         MarkKind::Always => ir::SpecKind::Invariant(Boundary::Always),

@@ -23,6 +23,8 @@ use heardof_syntax::items::component::{DirectCall, Form};
 use heardof_syntax::items::{Helper, bounds, is_sequential};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::builtins::{METHODS, method};
+use heardof_syntax::parse::marks::MarkKind;
+use heardof_syntax::valid::takes_process;
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Signature, TraitItem, TypeParamBound};
@@ -114,7 +116,18 @@ fn of_specification(definition: &Definition<'_, '_>) -> Vec<Body> {
             Speaks::Size => vec![Ty::Nat, Ty::of(&view.parameters)],
         };
         let passing = |ty: Ty| (if ty == Ty::Nat { Passing::Value } else { Passing::Shared }, ty);
-        let wanted = Head { params: params.into_iter().map(passing).collect(), result: Ty::Bool };
+        let process = takes_process(&marked.sig).then_some((Passing::Value, Ty::Pid));
+
+        // The typed program decides which types a rank may have.
+        let result = match marked.mark.kind {
+            MarkKind::Rank(_) => match Head::of(definition.world, &marked.sig, &view.scope) {
+                Some(head) => head.result,
+                None => continue,
+            },
+            _ => Ty::Bool,
+        };
+        let wanted =
+            Head { params: params.into_iter().map(passing).chain(process).collect(), result };
         bodies.extend(function(
             definition,
             definition.spec,

@@ -22,6 +22,11 @@ pub(crate) fn terminates<P: Specified>() -> bool {
     !Spec::<P>::of(&|kind| *kind == SpecKind::Termination).is_empty()
 }
 
+/// Whether termination is claimed only for fair runs. No number of good phases bounds it then.
+pub(crate) fn assumes_fairness<P: Specified>() -> bool {
+    !Spec::<P>::of(&|kind| matches!(kind, SpecKind::Fair { .. })).is_empty()
+}
+
 /// Whether the algorithm's own specification says anything about liveness. If not, it does not
 /// claim the termination of the problems that it lists.
 fn claims_termination<P: Specified>() -> bool {
@@ -65,6 +70,9 @@ pub(crate) fn obliged<P: Specified>(
         return Err(
             "the specification has no `#[liveness]` predicate, so it claims only safety".into()
         );
+    }
+    if assumes_fairness::<P>() {
+        return Err("termination rests on `#[fair]` functions, which no finite run refutes".into());
     }
     if !promises_outputs {
         return Err(

@@ -80,12 +80,18 @@ pub fn speaks_of(input: &FnArg) -> String {
         {
             Some(known @ ("System" | "HeardOf")) => known.to_string(),
             Some("usize") if !by_reference => "usize".to_string(),
+            Some("Pid") if !by_reference => "Pid".to_string(),
             _ if by_reference => "&".to_string(),
             _ => "?".to_string(),
         },
         _ if by_reference => "&".to_string(),
         _ => "?".to_string(),
     }
+}
+
+/// Whether the last argument of a marked function is a process.
+pub fn takes_process(sig: &Signature) -> bool {
+    sig.inputs.last().is_some_and(|last| speaks_of(last) == "Pid")
 }
 
 /// Checks the arguments of a marked function; false if they do not fit the mark.
@@ -112,10 +118,17 @@ pub fn arguments(mark: &Mark, sig: &Signature, errors: &mut Errors) -> bool {
         MarkKind::Resilience => {
             (matches!(found.as_slice(), ["usize", "&"]), "`(n: usize, q: &Parameters)`")
         }
-        MarkKind::Termination if found.len() > 1 => (
-            false,
-            "`(s: &System<Self>)`; for a claim about each client, see \
-             `heardof manual recipes#every-request-is-eventually-served`",
+        MarkKind::Termination | MarkKind::Rank(_) => (
+            matches!(found.as_slice(), ["System"] | ["System", "Pid"]),
+            "`(s: &System<Self>)` or `(s: &System<Self>, p: Pid)`",
+        ),
+        MarkKind::Fair(_) => (
+            matches!(
+                found.strip_suffix(&["Pid"]).unwrap_or(&found),
+                ["HeardOf" | "System"] | ["System", "HeardOf" | "System"]
+            ),
+            "`(ho: &HeardOf<Self>)`, `(s: &System<Self>)`, `(s, ho)` or `(old, new)`; each may end \
+             with `p: Pid`",
         ),
         _ => (matches!(found.as_slice(), ["System"]), "`(s: &System<Self>)`"),
     };

@@ -44,6 +44,7 @@ chapters! {
     Ledger = "../../../docs/book/src/ledger.md";
     Linearizable = "../../../docs/book/src/linearizable.md";
     LockService = "../../../docs/book/src/lock-service.md";
+    Liveness = "../../../docs/book/src/liveness.md";
     LogEventLoop = "../../../docs/book/src/log-event-loop.md";
     LogFailures = "../../../docs/book/src/log-failures.md";
     LogPerformance = "../../../docs/book/src/log-performance.md";

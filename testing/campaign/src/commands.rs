@@ -1,12 +1,14 @@
-//! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `diagrams`, `compose`, `features`
-//! and `observe`: their loops and reports.
+//! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `diagrams`, `compose`,
+//! `features`, `observe` and `ranks`: their loops and reports.
 
 use clap::{Args, Subcommand, ValueEnum};
 use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
 use heardof_campaign::composed::{Agreement, Composer, object_source, request_source};
 use heardof_campaign::features::{self, Case};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
-use heardof_campaign::{Source, diagrams, observed, ordinary, reduce, reduced, renamed, shrink};
+use heardof_campaign::{
+    Source, diagrams, observed, ordinary, ranked, reduce, reduced, renamed, shrink,
+};
 use heardof_prove::clock::Stopwatch;
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -146,6 +148,17 @@ pub(crate) enum Command {
         #[command(flatten)]
         common: Common,
     },
+    /// Compare the prover, the checker and a plain search on algorithms with fairness and a rank.
+    ///
+    /// With n = 2 the checker must find a fair loop exactly if the plain search does. With
+    /// n = 1..3 it must refute no goal that the rank proves.
+    Ranks {
+        /// The number of algorithms.
+        #[arg(long, default_value_t = 2000)]
+        cases: u64,
+        #[command(flatten)]
+        common: Common,
+    },
 }
 
 #[derive(Args, Debug)]
@@ -184,6 +197,7 @@ impl Command {
                 features(Report::new(common), cases, prove_every)?
             }
             Command::Observe { cases, common } => observe(Report::new(common), cases)?,
+            Command::Ranks { cases, common } => ranks(Report::new(common), cases)?,
             Command::Reduction { cases, common } => reduction(Report::new(common), cases)?,
             Command::Diagrams { cases, common } => diagrams(Report::new(common), cases)?,
             Command::Renaming { cases, common } => renaming(Report::new(common), cases)?,
@@ -607,6 +621,29 @@ fn observe(mut report: Report, cases: u64) -> Result<Report, Failure> {
                 if report.disagreement(&format!("seed {seed}"), kind, &details) {
                     report.show(&format!("observe_{seed}.rs"), &case.source())?;
                     println!("repeat: {COMMAND} observe --seed {seed} --cases 1\n");
+                }
+            }
+        }
+        report.progress(seed, cases);
+    }
+    Ok(report)
+}
+
+fn ranks(mut report: Report, cases: u64) -> Result<Report, Failure> {
+    let settings = features::prover_settings()?;
+    for seed in report.seeds(cases) {
+        let source = ranked::source(seed);
+        let outcome = ranked::compare(&source, &settings);
+        if report.options.print {
+            println!("// seed {seed}: {outcome:?}\n{source}");
+        }
+
+        match outcome {
+            Ok(agreement) => report.count(format!("goals: {agreement:?}").to_lowercase(), 1),
+            Err(features::Disagreement { kind, details }) => {
+                if report.disagreement(&format!("seed {seed}"), kind, &details) {
+                    report.show(&format!("ranks_{seed}.rs"), &source)?;
+                    println!("repeat: {COMMAND} ranks --seed {seed} --cases 1\n");
                 }
             }
         }

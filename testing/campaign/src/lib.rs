@@ -19,6 +19,7 @@
 //! [`renamed`], compares the checker with and without the renaming of stored process ids. The
 //! seventh, [`features`], compares late messages, restarts and roles with explicit encodings. The
 //! eighth, [`observed`], compares checker and prover with a naive observer of calls and restarts.
+//! The ninth, [`ranked`], compares proofs by ranks with the checker, and that with a plain search.
 //!
 //! Sources with collections, loops and methods come from a grammar ([`ordinary`]). The first, third
 //! and fourth campaign also use those.
@@ -33,6 +34,7 @@ pub mod compiled;
 pub mod composed;
 pub mod diagrams;
 mod dice;
+pub mod fair_loops;
 pub mod features;
 mod generate;
 mod grammar;
@@ -43,6 +45,7 @@ pub mod oracle;
 pub mod ordinary;
 mod panics;
 mod places;
+pub mod ranked;
 pub mod reading;
 mod reduce;
 pub mod reduced;

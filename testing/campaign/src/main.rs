@@ -41,6 +41,7 @@ use std::time::Duration;
   cargo run --release -p heardof-campaign -- features --cases 3000    # late messages, restarts \
                   and roles
   cargo run --release -p heardof-campaign -- observe --cases 3000     # calls and restarts
+  cargo run --release -p heardof-campaign -- ranks --cases 2000       # fairness and ranks
 
 Exit codes: 0 no fault; 1 a fault was found (and shown); 2 usage or environment."
 )]

@@ -5,6 +5,7 @@ mod diagrams;
 mod features;
 mod observed;
 mod ordinary;
+mod ranks;
 mod reductions;
 mod reference;
 mod renaming;

@@ -9,7 +9,7 @@
 use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Fault, Judge};
 use heardof_campaign::reading::read;
-use heardof_campaign::{diagrams, renamed};
+use heardof_campaign::{diagrams, features, ranked, renamed};
 use heardof_canaries::known::{KnownSeed, Subject};
 use heardof_canaries::wrong_axioms::WRONG_AXIOMS;
 use heardof_certify::injected_bug::SORTS_APART;
@@ -211,6 +211,7 @@ fn main() -> ExitCode {
 /// none is injected.
 fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, String> {
     use check::Bug::{ImageLosesMessage, OrderIgnored, ProjectionTooCoarse, UnionDropsNode};
+    use prove::Bug::{EventsCoincide, OnlyFirstComponent, RankMayRise};
 
     injected.inject();
     let known = KnownSeed::of(Subject::Tools, injected.name());
@@ -223,6 +224,13 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
         Injected::Check(ImageLosesMessage | UnionDropsNode | ProjectionTooCoarse) => {
             let compare = |seed| diagrams::compare_source(&diagrams::source(seed)).err();
             hunt_difference(first, most, "diagrams change a result", compare)
+        }
+        Injected::Prove(RankMayRise | EventsCoincide | OnlyFirstComponent) => {
+            let compare = |seed| {
+                let settings = features::prover_settings().expect("the judge has found the solver");
+                ranked::compare(&ranked::source(seed), &settings).err().map(|why| why.details)
+            };
+            hunt_difference(first, most, "the tools differ on a goal with a rank", compare)
         }
         _ => hunt(&judge, &Sources::of_the_catalogue(), first, most),
     };

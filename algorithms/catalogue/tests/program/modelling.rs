@@ -1,16 +1,18 @@
 //! Consecutive good phases, choices, arbitrary coordinators and fixed parameters in every command.
-//! The cases are in `testdata/modelling/cases.txt`, which explains its format.
+//! The cases are in `testdata/modelling/cases.txt`, which explains its format. Those of ranks are
+//! in `testdata/ranks/cases.txt`.
 
 use crate::files::{folder, run};
 use heardof_prove::solver::{Choice, locate};
 use heardof_test_support::{not_tested, twins};
 use std::fs;
 
-/// Runs the cases of these commands, and fails with those that end otherwise.
-fn assert_cases(commands: &[&str]) {
-    let read = |name: &str| twins::source(&format!("testdata/modelling/{name}"));
+/// Runs the cases of these commands in a directory of `testdata`, and fails with those that end
+/// otherwise.
+fn assert_cases(directory: &str, commands: &[&str]) {
+    let read = |name: &str| twins::source(&format!("testdata/{directory}/{name}"));
     let (here, mut source, mut tried, mut wrong) =
-        (folder(&format!("modelling_{}", commands[0])), String::new(), 0, vec![]);
+        (folder(&format!("{directory}_{}", commands[0])), String::new(), 0, vec![]);
     for (line, number) in read("cases.txt").lines().zip(1..) {
         match line.split_once(' ') {
             Some(("file", name)) => source = read(name),
@@ -45,13 +47,13 @@ fn assert_cases(commands: &[&str]) {
 #[test]
 #[ignore = "slow"]
 fn check_and_explain_handle_each_construct() {
-    assert_cases(&["check", "explain", "mutants"]);
+    assert_cases("modelling", &["check", "explain", "mutants"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn simulate_and_cluster_handle_each_construct() {
-    assert_cases(&["simulate", "cluster"]);
+    assert_cases("modelling", &["simulate", "cluster"]);
 }
 
 #[test]
@@ -60,5 +62,14 @@ fn prove_and_certify_handle_each_construct() {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);
     }
-    assert_cases(&["prove", "certify"]);
+    assert_cases("modelling", &["prove", "certify"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn ranks_prove_only_goals_that_fair_runs_reach() {
+    if let Err(error) = locate(&Choice::Z3) {
+        return not_tested(error);
+    }
+    assert_cases("ranks", &["prove", "certify"]);
 }

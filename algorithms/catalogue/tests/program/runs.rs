@@ -69,7 +69,7 @@ fn the_run_of_a_failed_proof_is_saved_and_replayed() {
 #[ignore = "slow"]
 fn a_loop_survives_in_a_scenario_and_in_its_trace() {
     let starving = ("p.queue.push(client)", "p.queue.insert(0, client)");
-    let here = with_source("loop", "examples/recipes/served.rs", starving);
+    let here = with_source("loop", "testdata/ranks/served_by_parameter.rs", starving);
     run(&here, "explore a.rs --check -n 4 --save run.scenario", "");
     let (_, report) = run(&here, "explore a.rs run.scenario --itf run.json", "");
 

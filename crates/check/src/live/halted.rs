@@ -60,7 +60,7 @@ fn some_halted(stepper: &mut Stepper<'_>, row: &[u32]) -> Result<bool, Halt> {
 }
 
 /// Whether those that have halted in this state have outputs to pass on, and do.
-pub(super) fn passed_on(stepper: &mut Stepper<'_>, row: &[u32]) -> Result<bool, Halt> {
+pub(crate) fn passed_on(stepper: &mut Stepper<'_>, row: &[u32]) -> Result<bool, Halt> {
     let a = stepper.set.machine.algorithm();
     let active = stepper.active(row).map_err(|why| Halt::Function("halted", why))?;
     let settled = |p: usize| {

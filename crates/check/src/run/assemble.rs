@@ -78,7 +78,7 @@ pub(super) fn assemble(
             coverage.doubt_all(a, |kind| *kind == SpecKind::Termination, Reason::Stages);
         }
         if admitted.len() < stages(a).len() {
-            coverage.doubt_all(a, |kind| *kind == SpecKind::Termination, Reason::NoGoodPhase);
+            coverage.doubt_all(a, SpecKind::is_goal, Reason::NoGoodPhase);
         }
     }
     report.violations.extend(found);
@@ -239,7 +239,7 @@ fn vacuous_violation(a: &Algorithm, size: &Figures) -> Violation {
 }
 
 /// The violation of assumptions that nothing of this size satisfies.
-fn vacuous(unsatisfied: Vec<String>, explanation: String, size: &Figures) -> Violation {
+pub(super) fn vacuous(unsatisfied: Vec<String>, explanation: String, size: &Figures) -> Violation {
     let property = unsatisfied.join(", ");
     let plain = Violation::new(property, ViolationKind::Vacuous, explanation, no_run(size));
     Violation { unsatisfied, ..plain }

@@ -26,7 +26,7 @@ mod weights;
 
 use super::assemble::engine_note;
 use super::batch::Batch;
-use super::{LeftOut, Monitor, Report, Sweep, assessment, facts, smallest_of_each};
+use super::{LeftOut, Monitor, Report, Sweep, assessment, facts, loops, smallest_of_each};
 use crate::coordinators::explored_machine;
 use crate::limits::{Cause, Incomplete, Limit};
 use crate::note::Note;
@@ -58,6 +58,8 @@ pub struct Search<'a> {
     /// Run only exhaustive levels, of at most so many phases.
     max_phases: Option<usize>,
     has_fixed_values: bool,
+    /// The search for fair loops takes its work out of the budget.
+    is_total: bool,
     /// No size has to be finished.
     is_probe: bool,
     strategies: Strategies,
@@ -96,6 +98,7 @@ impl<'a> Search<'a> {
             on_event: &|_| {},
             max_phases: None,
             has_fixed_values: false,
+            is_total: false,
             is_probe: false,
             strategies: Strategies::All,
             seed: 0,
@@ -124,6 +127,12 @@ impl<'a> Search<'a> {
     #[must_use]
     pub fn with_fixed_values(self) -> Self {
         Search { has_fixed_values: true, ..self }
+    }
+    /// Whether the budget includes the search for fair loops, as it must if a time limit follows
+    /// soon after it. By default that search gets half the budget once more.
+    #[must_use]
+    pub fn including_loops(self, is_total: bool) -> Self {
+        Search { is_total, ..self }
     }
     /// Calls `on_event` as the search proceeds.
     #[must_use]
@@ -265,6 +274,9 @@ fn search_batch<'a>(
     search: Search<'a>,
     monitor: Monitor<'a>,
 ) -> Result<Searched, CheckError> {
+    let is_shared = search.is_total && loops::may_be_needed(batch);
+    let search =
+        Search { work: if is_shared { search.work / 3 * 2 } else { search.work }, ..search };
     let mut schedule = Schedule::new(batch, monitor, probes::main_search(batch, search))?;
     let mut end = schedule.run(&|schedule| {
         !combined(schedule, &|track| track.is_default).report.violations.is_empty()
@@ -276,8 +288,18 @@ fn search_batch<'a>(
     if is_open && schedule.is_over().is_none() {
         probed += completion::complete_liveness(&mut schedule, end, search.work);
     }
+    if is_open && !search.is_probe && schedule.is_over().is_none() {
+        probed += completion::add_small_sizes(&mut schedule, end, search.work);
+    }
     end = schedule.is_over().filter(|_| is_open).unwrap_or(end);
-    let mut assessment = conclusion(&schedule, end);
+    let mut sweep = concluded(&schedule, end);
+    if search.max_phases.is_none() && !search.is_probe {
+        loops::decide(batch, &mut sweep, loops::Effort::Work(search.work / 2))?;
+        if end != End::Violation && !sweep.violations.is_empty() {
+            (end, schedule.origin) = (End::Violation, Origin::Search);
+        }
+    }
+    let mut assessment = assessment(schedule.batch, sweep);
     add_safety_verdicts(&schedule, &mut assessment);
     assessment.cuts.probes = probes;
     let narrower = schedule.tracks.iter().filter(|track| !track.is_full());
@@ -462,9 +484,13 @@ fn combined(schedule: &Schedule<'_>, counted: &dyn Fn(&Track) -> bool) -> Assess
     assessment(schedule.batch, sweep)
 }
 
+fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
+    assessment(schedule.batch, concluded(schedule, end))
+}
+
 /// The verdict rests on the default sizes that have at least their default phases. Another level
 /// counts unless it leaves more undecided.
-fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
+fn concluded(schedule: &Schedule<'_>, end: End) -> Sweep {
     let Schedule { batch, violations, .. } = schedule;
     let tracks = schedule.full_tracks();
     let is_core = |track: &Track| track.is_default && track.ladder.has_base();
@@ -530,7 +556,7 @@ fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
     }
     if end == End::Violation {
         sweep.ended_early = missing.is_some();
-        return assessment(*batch, sweep);
+        return sweep;
     }
     sweep.incomplete = missing.map(|track| Incomplete { n: track.n, cause: cause(track) });
     for track in
@@ -541,5 +567,5 @@ fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
     if let End::Limit(limit) = end {
         sweep.notes.push(format!("the {limit} ended the search before its budget was spent"));
     }
-    assessment(*batch, sweep)
+    sweep
 }

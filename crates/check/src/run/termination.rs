@@ -18,7 +18,7 @@ use super::stall::{self, Stall};
 use super::{Violation, too_large};
 use crate::explore::{Budget, Explored, Halt, Reach, explore};
 use crate::injected_bug::{Bug, injected};
-use crate::live::{self, Failed, Failure, Liveness, has_ladder, marked};
+use crate::live::{self, Failed, Failure, Liveness, has_ladder};
 use crate::options::CheckError;
 use crate::requirement::Reason;
 use heardof_core::ir::SpecKind;
@@ -79,7 +79,7 @@ impl Batch<'_> {
             && failures
                 .iter()
                 .any(|failure| matches!(failure.what, Failed::Step(_) | Failed::Stable(_)));
-        let bounded = self.facts.uses_round && !strict && !marked(a, is_termination).is_empty();
+        let bounded = self.facts.uses_round && !strict && !live::terminations(a).is_empty();
         // A composed algorithm states no stages. If one good phase suffices from every explored
         // state, that is the evidence that a single stage would give.
         let is_one_stage = is_composed(a)

@@ -21,6 +21,9 @@ pub(crate) fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assess
         if *kind == SpecKind::Sometimes {
             out["witness"] = requirement.witness.as_ref().map_or(Value::Null, run_json);
         }
+        if let Some(scope) = &requirement.scope {
+            out["bounds"] = super::bounds::to_json(scope);
+        }
         if let Some(run) = &requirement.stall {
             out["stall"] = run_json(run);
         }

@@ -42,6 +42,7 @@ pub(crate) fn selected<'a>(
 ) -> Search<'a> {
     // The budget leaves a margin, so that usually the work ends the search and not the clock.
     Search::new(time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3))
+        .including_loops(time_limit.is_some())
         .with_seed(seed.unwrap_or(0))
         .with_samplers(samplers(time_limit, threads))
 }

@@ -27,13 +27,15 @@ pub(crate) fn text(
     let systems = Systems { assessment, searched, sizes: role_sizes(algorithm, &[]) };
 
     let constraint = constraint(algorithm);
-    let detail = |Requirement { status, kind, .. }: &Requirement| match (status, kind) {
+    let detail = |Requirement { status, kind, scope, .. }: &Requirement| match (status, kind) {
         (Status::Holds, _) if algorithm.is_object() => systems.steps(),
+        (Status::Holds, _) if let Some(scope) = scope => systems.settling(scope),
         (Status::Holds, _) if let Some(claim) = Claim::of(kind) => systems.covered(claim),
         (Status::Assumed, SpecKind::Resilience) => format!("  that is: {constraint}\n"),
         (Status::Assumed, SpecKind::Liveness { .. }) => {
             "  only in the good phases, on which progress and termination rely\n".into()
         }
+        (Status::Assumed, SpecKind::Fair { .. }) => "  in infinitely many phases\n".into(),
         _ => String::new(),
     };
     let mut text = requirements_text_with(assessment, &detail);
@@ -103,6 +105,12 @@ impl Systems<'_> {
             Some(None) => "  all sequences of any length\n".into(),
             None => String::new(),
         }
+    }
+
+    /// The largest system in which a termination has no fair loop.
+    fn settling(&self, scopes: &[Scope]) -> String {
+        let line = |scope| self.describe(scope).replace("runs of up to", "runs that settle within");
+        scopes.last().map_or(String::new(), |scope| format!("  largest: {}\n", line(scope)))
     }
 
     /// The largest system behind a claim, and the one with the longest runs if that is another.

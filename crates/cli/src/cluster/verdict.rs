@@ -267,6 +267,9 @@ impl Plan<'_> {
             }
             (_, _, Some(broken)) => assessment.doubts.push(format!("{fact}: {broken}")),
             (None, ..) => assessment.doubts.push(format!("nothing was tested: {fact}")),
+            (Some(name), ..) if algorithm.has_fairness() => {
+                assessment.doubts.push(format!("{fact}; `{name}` is claimed only for fair runs"));
+            }
             (Some(name), ..) if has_faults => {
                 assessment.doubts.push(format!(
                     "{fact}; `{name}` needs good phases, which the injected faults may prevent"

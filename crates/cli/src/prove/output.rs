@@ -109,7 +109,7 @@ pub(crate) fn print_requirements(judgement: &Judgement<'_>) {
         );
     }
     let is_goal = |(requirement, _): &(&Requirement, _)| {
-        matches!(requirement.kind, SpecKind::Property | SpecKind::Termination)
+        requirement.kind == SpecKind::Property || requirement.kind.is_goal()
     };
     if judgement.has_claim && !judgement.requirements.iter().any(is_goal) {
         println!(

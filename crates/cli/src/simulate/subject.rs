@@ -164,10 +164,10 @@ impl<'a> Subject<'a> {
         let promises_outputs = !lifetime.is_long_lived() && entry.program().promises_outputs();
         let has_bound = has(&|kind| matches!(kind, SpecKind::Progress { .. }))
             && has(&|kind| *kind == SpecKind::Termination);
-        let unjudged = a
-            .specs
-            .iter()
-            .filter(|spec| spec.kind == SpecKind::Termination && !promises_outputs && !has_bound);
+        let unjudged = a.specs.iter().filter(|spec| match spec.kind {
+            SpecKind::Termination => (!promises_outputs || a.has_fairness()) && !has_bound,
+            ref kind => kind.is_goal(),
+        });
         let about_histories = about_histories(&entry.program());
         let is_judged = |spec: &SpecText| {
             matches!(spec.kind, SpecKind::Property | SpecKind::Invariant(_))

@@ -22,8 +22,10 @@ pub fn extended(written: &Algorithm, max_late: Option<u8>) -> Result<Option<Algo
 /// A sentence that names the claims of `written` that `checked` lacks, if there are any.
 pub fn unchecked_claims(written: &Algorithm, checked: &Algorithm) -> Option<String> {
     let is_left_out = |spec: &&SpecText| {
-        !matches!(spec.kind, SpecKind::Liveness { .. })
-            && checked.specs.iter().all(|kept| kept.name != spec.name)
+        !matches!(
+            spec.kind,
+            SpecKind::Liveness { .. } | SpecKind::Fair { .. } | SpecKind::Rank { .. }
+        ) && checked.specs.iter().all(|kept| kept.name != spec.name)
     };
     let names = written.specs.iter().filter(is_left_out).map(|spec| spec.name.as_str());
     let names = Vec::from_iter(names).join(", ");

@@ -78,6 +78,8 @@ pub fn role(spec: &SpecText) -> Option<Role> {
         }
         SpecKind::RestartLimit => Some(Role::Assumption),
         SpecKind::Sometimes => Some(Role::Observation),
+        // One round says nothing about these.
+        SpecKind::Fair { .. } | SpecKind::TerminationOfEach | SpecKind::Rank { .. } => None,
         SpecKind::Helper => None,
     }
 }

@@ -86,7 +86,8 @@ impl Run {
         let last = scenario.rounds.last_mut();
         let expected = last.map_or(&mut scenario.setup.expected, |last| &mut last.expected);
         expected.push(Expectation::Holds(violation.property.clone()));
-        scenario.loop_from = violation.loop_start;
+        // A scenario repeats only between equal states.
+        scenario.loop_from = violation.loop_start.filter(|_| !violation.loop_grows);
         self.replace(model, scenario);
     }
 

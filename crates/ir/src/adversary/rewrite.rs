@@ -66,7 +66,7 @@ pub(super) fn extended(
         rewriter.update(&mut algorithm.rounds[k].update, k);
     }
     limit_only_restarts(&mut algorithm);
-    add_calm_predicate(&mut algorithm);
+    add_calm_predicate(&mut algorithm, typed);
 
     sorts::infer_derived(&mut algorithm, &[&typed.source])?;
     if !rewriter.watchers.is_empty() {
@@ -334,7 +334,7 @@ fn limit_only_restarts(algorithm: &mut Algorithm) {
 }
 
 /// Adds the predicate that good phases have neither late messages nor restarts.
-fn add_calm_predicate(algorithm: &mut Algorithm) {
+fn add_calm_predicate(algorithm: &mut Algorithm, typed: &Typed) {
     if !algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Liveness { .. })) {
         return;
     }
@@ -348,4 +348,18 @@ fn add_calm_predicate(algorithm: &mut Algorithm) {
         doc: "No message of a good phase is late, and no process restarts in it.".into(),
         function: extension::calm(),
     });
+
+    // Good phases are calm anyway, so only a predicate of the phases between them adds anything.
+    let demanding =
+        typed.specs.iter().filter(|it| it.kind.is_eventually_always() && it.demands_calm());
+    for spec in demanding.filter(|_| stage.is_none()) {
+        algorithm.specs.push(SpecText {
+            name: format!("{}.is_calm", spec.name),
+            kind: spec.kind.clone(),
+            speaks: Speaks::Heard,
+            problem: None,
+            doc: "From some phase on, no message is late, and no process restarts.".into(),
+            function: extension::calm(),
+        });
+    }
 }

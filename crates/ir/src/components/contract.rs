@@ -275,6 +275,8 @@ impl Writer<'_> {
         for (index, spec) in inner.specs.iter().enumerate() {
             let effects = typed.specs[index].function.effects();
             match spec.kind {
+                // It rests on fairness, for which a contract has no clause.
+                SpecKind::Termination if inner.has_fairness() => continue,
                 SpecKind::Property | SpecKind::Termination => {
                     if effects.intersects(differing_later) {
                         continue;
@@ -291,6 +293,9 @@ impl Writer<'_> {
                 SpecKind::Invariant(_)
                 | SpecKind::Lemma { .. }
                 | SpecKind::Progress { .. }
+                | SpecKind::TerminationOfEach
+                | SpecKind::Fair { .. }
+                | SpecKind::Rank { .. }
                 | SpecKind::Sometimes
                 | SpecKind::RestartLimit
                 | SpecKind::Helper => continue,

@@ -144,8 +144,22 @@ fn mark(algorithm: &Algorithm, spec: &SpecText) -> Result<(), DescribeError> {
              `#[spec(..)]`"
         ));
     }
+    if let SpecKind::Rank { goal, is_for_each } = &spec.kind {
+        let has_goal = |other: &&SpecText| matches!(&other.kind, SpecKind::Rank { goal: of, .. } if of == goal);
+        match algorithm.spec(goal).filter(|goal| goal.kind.is_goal()) {
+            None => return fail(format!("`{goal}` is no `#[termination]` function")),
+            Some(found) if *is_for_each && !found.kind.is_for_each() => {
+                return fail(format!("the rank takes a process, but its goal `{goal}` takes none"));
+            }
+            Some(_) if algorithm.specs.iter().filter(has_goal).count() > 1 => {
+                return fail(format!("`{goal}` has two ranks; combine them in a tuple"));
+            }
+            Some(_) => {}
+        }
+    }
     let named: &[String] = match &spec.kind {
         SpecKind::Lemma { rounds }
+        | SpecKind::Fair { rounds, .. }
         | SpecKind::Invariant(Boundary::Before(rounds))
         | SpecKind::Liveness { rounds, .. }
         | SpecKind::Progress { before: rounds, .. } => rounds,

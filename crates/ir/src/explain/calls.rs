@@ -234,6 +234,7 @@ impl Notation<'_> {
             (HeardOf(HeardOfOp::Uniform), _) => {
                 quantifier("∀p, q", text(format!("HO{mark}(p) = HO{mark}(q)")))
             }
+            (HeardOf(HeardOfOp::IsCalm), _) => atom(format!("calm{mark}")),
             (HeardOf(HeardOfOp::MinLen), _) => atom(format!("min_p |HO{mark}(p)|")),
             _ => return None,
         })

@@ -26,7 +26,8 @@ pub(super) fn body(typed: &Typed, spec: &SpecText) -> Doc {
         .iter()
         .position(|known| std::ptr::eq(known, spec))
         .expect("it is borrowed from this algorithm");
-    let function = &typed.specs[index].function;
+    let rank = matches!(spec.kind, SpecKind::Rank { .. }).then(|| typed.specs[index].written());
+    let function = rank.as_ref().unwrap_or(&typed.specs[index].function);
     function_body(&of_spec(typed, spec, function), function)
 }
 
@@ -51,11 +52,13 @@ pub(super) fn specification(listing: &mut Listing, typed: &Typed) {
     restart_limits(listing, typed);
     predicates(listing, typed);
     good_phases(listing, typed);
+    fairness(listing, typed);
     properties(listing, typed);
     sometimes(listing, typed);
     invariants(listing, typed);
     lemmas(listing, typed);
     ladder(listing, typed);
+    ranks(listing, typed);
 }
 
 fn of_kind(typed: &Typed, test: impl Fn(&SpecKind) -> bool) -> Vec<&SpecText> {
@@ -112,6 +115,31 @@ fn good_phases(listing: &mut Listing, typed: &Typed) {
             }
         },
     );
+}
+
+fn fairness(listing: &mut Listing, typed: &Typed) {
+    let fair = of_kind(typed, |kind| matches!(kind, SpecKind::Fair { .. }));
+    grouped(listing, typed, "Fairness, each in infinitely many phases:", fair, |spec| {
+        let SpecKind::Fair { rounds, .. } = &spec.kind else { return in_rounds(&[]) };
+        in_rounds(rounds) + for_each(spec)
+    });
+
+    let goals = of_kind(typed, |kind| *kind == SpecKind::TerminationOfEach);
+    grouped(listing, typed, "Termination:", goals, |spec| {
+        format!("again and again{}", for_each(spec))
+    });
+}
+
+fn ranks(listing: &mut Listing, typed: &Typed) {
+    let ranks = of_kind(typed, |kind| matches!(kind, SpecKind::Rank { .. }));
+    grouped(listing, typed, "Ranks:", ranks, |spec| match &spec.kind {
+        SpecKind::Rank { goal, .. } => format!("of {goal}{}", for_each(spec)),
+        _ => String::new(),
+    });
+}
+
+fn for_each(spec: &SpecText) -> &'static str {
+    if spec.kind.is_for_each() { ", for each process at its own time" } else { "" }
 }
 
 fn in_rounds(rounds: &[String]) -> String {

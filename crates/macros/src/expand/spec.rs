@@ -7,8 +7,9 @@ use heardof_syntax::Errors;
 use heardof_syntax::items::{self, Claims, Marked};
 use heardof_syntax::mentions::Owner;
 use heardof_syntax::parse::marks::{Mark, MarkKind};
+use heardof_syntax::valid::{speaks_of, takes_process};
 use proc_macro2::TokenStream;
-use quote::{quote, quote_spanned};
+use quote::{format_ident, quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{Item, Path, parse_quote};
@@ -95,7 +96,9 @@ pub(crate) fn register(
     errors: &Errors,
 ) -> TokenStream {
     let Marked { sig, mark, doc, text } = marked;
-    let (name, kind, source) = (sig.ident.unraw().to_string(), kind(mark), source([text], errors));
+    let (name, source) = (sig.ident.unraw().to_string(), source([text], errors));
+    let kind = kind(mark, takes_process(sig));
+    let path = wrapped(marked, path);
     let problem = match problem {
         Some(problem) => quote!(::heardof::__private::std::option::Option::Some(#problem)),
         None => quote!(::heardof::__private::std::option::Option::None),
@@ -112,8 +115,32 @@ pub(crate) fn register(
     }
 }
 
+/// The function at `path` with the signature that its text gets: it quantifies over its process,
+/// and computes a rank without returning it.
+fn wrapped(Marked { sig, mark, .. }: &Marked, path: &TokenStream) -> TokenStream {
+    let (is_for_each, is_rank) = (takes_process(sig), matches!(mark.kind, MarkKind::Rank(_)));
+    if !is_for_each && !is_rank {
+        return path.clone();
+    }
+
+    let subjects = Vec::from_iter(sig.inputs.iter().map(speaks_of).filter(|it| it != "Pid"));
+    let types = subjects.iter().map(|subject| format_ident!("{subject}"));
+    let names = Vec::from_iter((0..subjects.len()).map(|k| format_ident!("__subject{k}")));
+    let process = is_for_each.then(|| quote!(__process));
+
+    let mut body = quote!(#path(#(#names,)* #process));
+    if is_rank {
+        body = quote!({ let _ = #body; true });
+    }
+    if is_for_each {
+        let domain = &names[subjects.iter().position(|it| it == "HeardOf").unwrap_or(0)];
+        body = quote!(#domain.forall(|#process| #body));
+    }
+    quote!(|#(#names: &::heardof::__private::#types<Self>),*| #body)
+}
+
 /// The mark as a value of the core's `SpecKind`.
-fn kind(mark: &Mark) -> TokenStream {
+fn kind(mark: &Mark, is_for_each: bool) -> TokenStream {
     let rounds = |paths: &[Path]| {
         let names = paths.iter().map(|round| quote_spanned!(round.span()=> <#round as ::heardof::__private::Marked<Self, _>>::rounds()));
         quote!(::heardof::__private::concatenated(::heardof::__private::std::vec![#(#names),*]))
@@ -129,6 +156,18 @@ fn kind(mark: &Mark) -> TokenStream {
             let rounds = rounds(paths);
             quote!(Lemma { rounds: #rounds })
         }
+        MarkKind::Fair(paths) => {
+            let rounds = rounds(paths);
+            quote!(Fair { rounds: #rounds, is_for_each: #is_for_each })
+        }
+        MarkKind::Rank(goal) => {
+            let goal = goal.unraw().to_string();
+            quote!(Rank {
+                goal: ::heardof::__private::std::convert::From::from(#goal),
+                is_for_each: #is_for_each,
+            })
+        }
+        MarkKind::Termination if is_for_each => quote!(TerminationOfEach),
         MarkKind::Termination => quote!(Termination),
         MarkKind::Invariant => quote!(Invariant(::heardof::__private::Boundary::Phase)),
         MarkKind::Always => quote!(Invariant(::heardof::__private::Boundary::Always)),

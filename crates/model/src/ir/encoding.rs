@@ -243,6 +243,9 @@ encode! {
         SpecKind::Liveness { rounds, stage } => record(out, "Liveness", &[("rounds", rounds), ("stage", stage)]),
         SpecKind::Progress { stage, before } => record(out, "Progress", &[("stage", stage), ("before", before)]),
         SpecKind::Termination => variant(out, "Termination", &[]),
+        SpecKind::TerminationOfEach => variant(out, "TerminationOfEach", &[]),
+        SpecKind::Fair { rounds, is_for_each } => record(out, "Fair", &[("rounds", rounds), ("is_for_each", is_for_each)]),
+        SpecKind::Rank { goal, is_for_each } => record(out, "Rank", &[("goal", goal), ("is_for_each", is_for_each)]),
         SpecKind::Sometimes | SpecKind::RestartLimit | SpecKind::Helper => variant(out, "Helper", &[]),
     };
     [] Speaks: |speaks, out| out.push_str(match speaks {

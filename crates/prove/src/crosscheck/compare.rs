@@ -128,6 +128,12 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
     }
 
     fn fact(&mut self, item: &Item<'_>, window: &Window<'_>) -> Compared {
+        // A rank may name a process that this system lacks. The evaluator then continues with it.
+        let may_lack_process = self.plan.has_rings && !item.obligations.is_empty();
+        if may_lack_process && self.violates_obligation(item, window)? {
+            return Err(Obstacle::Undefined.into());
+        }
+
         for formula in item.conjunctions.iter().flatten() {
             self.satisfiable(item, window, (&item.name, formula))?;
         }

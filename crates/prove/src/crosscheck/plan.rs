@@ -8,6 +8,7 @@ use crate::lower::record::{
 };
 use crate::origin::Origin;
 use crate::term::{Fun, Term, TermNode, Terms, Var};
+use crate::written::Written;
 use heardof_core::Machine;
 use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::ir::components::is_generated;
@@ -70,6 +71,8 @@ pub(super) struct Plan<'a> {
     pub(super) has_collections: bool,
     /// Whether the state has the messages that were sent so far.
     pub(super) has_histories: bool,
+    /// Evaluates the ranks.
+    pub(super) written: Option<Written>,
 }
 
 impl<'a> Plan<'a> {
@@ -104,6 +107,7 @@ impl<'a> Plan<'a> {
                 .any(|meaning| matches!(meaning, Meaning::Rotation { has_ring: true, .. }))
                 || has(&|e| e.call_of(NewOp::Pid).is_some()),
             has_collections: has(&is_collection) || record.meanings.values().any(is_in_collection),
+            written: Written::new(algorithm),
             has_histories: has_late_messages(algorithm),
             max_processes: MAX_ITERATIONS.powf(1.0 / depth.max(1) as f64) as usize,
         };
@@ -253,11 +257,24 @@ impl<'a> Plan<'a> {
             name: fact.label.clone(),
             source: None,
             conjunctions: vec![vec![fact.formula]],
-            obligations: vec![],
+            obligations: self.obligations_of_rank(fact),
             axioms: vec![],
             copies: self.copies(&[fact.formula]),
         };
         self.record.facts.iter().filter(|fact| assumed.remove(&fact.formula)).map(item).collect()
+    }
+
+    /// What must hold for the rank to be defined, if the fact defines one.
+    fn obligations_of_rank(&self, fact: &Fact) -> Vec<Term> {
+        let Some(Meaning::Part { of: Whole::Rank { spec: rank, .. }, .. }) =
+            self.meaning(fact.about)
+        else {
+            return vec![];
+        };
+
+        let is_own = |source: &Source| matches!(source, Source::Spec { spec, .. } if spec == rank);
+        let own = self.record.sources.translated.iter().filter(|(source, _)| is_own(source));
+        own.flat_map(|(_, translated)| translated.obligations.clone()).collect()
     }
 
     /// The axioms of the auxiliary symbols in the formulas, and of those in these axioms, in the
@@ -279,7 +296,8 @@ impl<'a> Plan<'a> {
         let axioms = self.axioms(formulas).into_iter().map(|axiom| axiom.formula);
         let all: Vec<Term> = formulas.iter().copied().chain(axioms).collect();
         let copy = |fun| match *self.meaning(fun)? {
-            Meaning::Kernel { copy } | Meaning::Part { of: Whole::State { copy }, .. } => {
+            Meaning::Kernel { copy }
+            | Meaning::Part { of: Whole::State { copy } | Whole::Rank { copy, .. }, .. } => {
                 Some(copy)
             }
             Meaning::Heard { step } | Meaning::Coin { step } | Meaning::Altered { step } => {

@@ -14,6 +14,7 @@ use heardof_core::round::{self, Act, Round};
 use heardof_core::signatures::Knowledge;
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Faults, Mailbox, Phase, Pid, Set};
+use std::collections::BTreeMap;
 
 /// How many resolutions of ties are tried for one update.
 const MAX_RESOLUTIONS: usize = 16;
@@ -40,6 +41,8 @@ pub(super) struct Run<'a> {
     pub(super) first_round: usize,
     pub(super) states: Vec<SystemData>,
     pub(super) steps: Vec<Step>,
+    /// For each state, the values of the ranks by their indices.
+    pub(super) ranks: Vec<BTreeMap<usize, Datum>>,
     pub(super) failure: Option<Failure>,
     /// Selects the values of symbols that stand for something absent.
     pub(super) salt: u64,
@@ -107,20 +110,31 @@ impl<'a> Run<'a> {
             first_round: 0,
             states,
             steps,
+            ranks: vec![],
             failure: None,
             salt,
         };
         run.failure = run.execute(plan, sampler).err();
+        if let Some(written) = &plan.written {
+            let process = run.goal_process();
+            run.ranks = run.states.iter().map(|system| written.ranks(system, process)).collect();
+        }
         run
+    }
+
+    /// The process that goals and ranks are compared for.
+    pub(super) fn goal_process(&self) -> Pid {
+        Pid::new((self.salt % self.n as u64) as usize)
     }
 
     fn execute(&mut self, plan: &Plan<'_>, sampler: &mut Sampler<'_>) -> Result<(), Failure> {
         self.first = self.initial_states(plan, sampler)?;
         let mut system = self.start(sampler);
         self.first_round = system.round;
-        // Every round of the phase is then followed by a whole phase, the most that a condition
-        // covers.
-        let length = 2 * self.rounds_per_phase() + 1;
+        // Every round of the phase is then followed by a whole phase. Only a rank with several
+        // events has formulas that reach further.
+        let last_copy = plan.items.iter().map(|item| *item.copies.end()).max().unwrap_or(0);
+        let length = last_copy.max(2 * self.rounds_per_phase()) + 1;
         for offset in 0..=length {
             let failure = |source| move |stuck| Failure { source, offset, stuck };
             sampler.phase = system.round / self.rounds_per_phase();

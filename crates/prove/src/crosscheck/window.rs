@@ -176,6 +176,8 @@ impl<'a> Window<'a> {
                 (mask(&ho.heard[process(1)]) & !mask(&ho.safe[process(1)])) >> process(0) & 1
             }
             Meaning::Faulty => mask(&run.byzantine) >> process(0) & 1,
+            Meaning::GoalProcess => run.goal_process().index() as i64,
+            Meaning::Skipped => 0,
             Meaning::Large if run.largest_number() >= LEAST_LARGE.unsigned_abs() => {
                 return Err(Obstacle::Overflow);
             }
@@ -233,7 +235,7 @@ impl<'a> Window<'a> {
         arguments: &[i64],
     ) -> Result<Reading, Obstacle> {
         let keys = match of {
-            Whole::Parameters => arguments,
+            Whole::Parameters | Whole::Rank { .. } => arguments,
             Whole::State { .. } | Whole::Input | Whole::Request { .. } => &arguments[1..],
             Whole::Forged { .. } => &arguments[2..],
         };
@@ -263,6 +265,10 @@ impl<'a> Window<'a> {
                 &states[process(0)]
             }
             (Whole::State { copy }, _) => &self.system(copy)?.now[process(0)],
+            (Whole::Rank { spec, copy }, _) => {
+                let ranks = self.run.ranks.get(self.offset + copy).ok_or(Obstacle::NotReached)?;
+                ranks.get(&spec).ok_or(Obstacle::Undefined)?
+            }
             (Whole::Parameters, _) => &self.run.parameters,
             (Whole::Input, _) => &self.run.inputs[process(0)],
             (Whole::Request { step }, _) => &self.step(step)?.requests[process(0)],

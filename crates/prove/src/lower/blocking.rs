@@ -141,7 +141,7 @@ impl Assembly<'_> {
     /// `goal`, or the algorithm has terminated, or a halted process forwards its outputs.
     fn unless_finished(&mut self, goal: Term) -> Lowered<Term> {
         let mut cases = vec![goal];
-        let terminations = self.of_kind(|kind| *kind == SpecKind::Termination);
+        let terminations = self.of_kind(SpecKind::is_goal);
         if !terminations.is_empty() {
             let each = terminations
                 .into_iter()

@@ -13,6 +13,7 @@ use super::world::{Lowered, Place};
 use crate::condition::ConditionKind;
 use crate::name::Topic;
 use crate::origin::Origin;
+use crate::ranking::rank_of;
 use crate::requirement::{COMPONENT, Subject, claims};
 use crate::term::Term;
 use heardof_core::ir::components::is_read_by;
@@ -158,7 +159,8 @@ impl<'a> Assembly<'a> {
     /// good phases, so an algorithm that has some assumes none.
     pub(super) fn terminating(&self) -> Vec<Contract> {
         let source = &self.algorithm.source;
-        let mut own = source.specs.iter().filter(|spec| spec.kind == SpecKind::Termination);
+        let unranked = source.specs.iter().filter(|spec| rank_of(source, &spec.name).is_none());
+        let mut own = unranked.filter(|spec| spec.kind.is_goal());
         if !self.stages().is_empty() || !own.any(|spec| claims(source, spec)) {
             return vec![];
         }
@@ -329,8 +331,11 @@ fn properties(contract: &Contract, speaks: Speaks) -> impl Iterator<Item = usize
     all.filter(move |clause| clause.original.speaks == speaks).map(|clause| clause.spec)
 }
 
-/// The terminations that the component claims. Its proof does not cover the others.
+/// The terminations that the component claims. Its proof does not cover the others. One with a rank
+/// holds again and again, but need not last.
 fn terminations(contract: &Contract) -> impl Iterator<Item = usize> {
     let all = contract.clauses.iter().filter(|c| c.original.kind == SpecKind::Termination);
-    all.filter(|c| claims(&contract.component.algorithm, &c.original)).map(|clause| clause.spec)
+    let inner = &contract.component.algorithm;
+    let lasting = all.filter(|c| rank_of(inner, &c.original.name).is_none());
+    lasting.filter(|c| claims(inner, &c.original)).map(|clause| clause.spec)
 }

@@ -2,13 +2,12 @@
 
 use super::bounds::checked;
 use super::dependencies::{Basis, Conclusion, Dependencies};
-use super::eval::{Eval, Hearing, Obligation};
+use super::eval::{Eval, Obligation};
 use super::ranges::bounds_size;
 use super::rounds::{Relation, relation};
 use super::signatures;
 pub(super) use super::sources::When;
 use super::sources::{Revision, Source};
-use super::value::Value;
 use super::world::{Fact, Lowered, Place, Trouble, World};
 use crate::condition::{Condition, ConditionKind, Hypothesis, Problem, Uncovered};
 use crate::eliminate::eliminate;
@@ -186,33 +185,9 @@ impl<'a> Assembly<'a> {
         }
 
         let mut eval = Eval::new(&mut self.world);
-        let hearing = |place: Place| Hearing { step: place.copy, place };
-        let arguments = match (spec.speaks, when) {
-            (Speaks::State, When::At(place)) => {
-                eval.systems[0] = Some(place);
-                vec![Value::System(0)]
-            }
-            (Speaks::Step, When::Step(old, new)) => {
-                eval.systems = [Some(old), Some(new)];
-                vec![Value::System(0), Value::System(1)]
-            }
-            (Speaks::Heard, When::At(place)) => {
-                eval.heard[0] = Some(hearing(place));
-                vec![Value::Heard(0)]
-            }
-            (Speaks::StateHeard, When::At(place)) => {
-                (eval.systems[0], eval.heard[0]) = (Some(place), Some(hearing(place)));
-                vec![Value::System(0), Value::Heard(0)]
-            }
-            (Speaks::Size, _) => {
-                let n = eval.terms().n();
-                let parameters = eval.world.parameter_values();
-                vec![Value::Scalar(n), parameters]
-            }
-            (speaks, _) => {
-                let what = format!("a function over {speaks:?} is unsupported");
-                return (Err(Trouble { at: Pos::default(), what }), vec![]);
-            }
+        let arguments = match eval.subjects(spec.speaks, when) {
+            Ok(arguments) => arguments,
+            Err(trouble) => return (Err(trouble), vec![]),
         };
         let result = eval
             .call(&spec.function, arguments)

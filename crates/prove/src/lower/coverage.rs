@@ -56,6 +56,7 @@ impl Assembly<'_> {
                 SpecKind::Invariant(Boundary::Before(rounds))
                 | SpecKind::Lemma { rounds }
                 | SpecKind::Liveness { rounds, .. }
+                | SpecKind::Fair { rounds, .. }
                 | SpecKind::Progress { before: rounds, .. } => rounds,
                 _ => &[],
             };

@@ -320,13 +320,13 @@ impl<'a> Assembly<'a> {
 /// round.
 pub fn is_asked(kind: &SpecKind, k: usize, round: &String) -> bool {
     match kind {
-        SpecKind::Invariant(Boundary::Phase) => k == 0,
+        SpecKind::Invariant(Boundary::Phase) | SpecKind::Rank { .. } => k == 0,
         SpecKind::Progress { before, .. } if before.is_empty() => k == 0,
         SpecKind::Invariant(Boundary::Before(rounds))
         | SpecKind::Progress { before: rounds, .. } => rounds.contains(round),
-        SpecKind::Lemma { rounds } | SpecKind::Liveness { rounds, .. } => {
-            rounds.is_empty() || rounds.contains(round)
-        }
+        SpecKind::Lemma { rounds }
+        | SpecKind::Liveness { rounds, .. }
+        | SpecKind::Fair { rounds, .. } => rounds.is_empty() || rounds.contains(round),
         _ => true,
     }
 }

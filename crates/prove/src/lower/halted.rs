@@ -11,6 +11,7 @@
 //! round before the other, the other never hears two.
 
 use super::conditions::{Assembly, When};
+use super::duties::is_asked;
 use super::eval::Eval;
 use super::simplify::mentions;
 use super::value::Value;
@@ -21,8 +22,8 @@ use crate::name::Topic;
 use crate::requirement::Subject;
 use crate::term::linear::linear;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
-use heardof_core::ir::SpecKind;
 use heardof_core::ir::transfer::forwarding_terminates;
+use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::typed::{Effects, Function};
 use std::collections::BTreeSet;
 
@@ -39,7 +40,7 @@ enum Best {
 impl Assembly<'_> {
     /// The conditions `liveness/halted/ROUND/PREDICATE`.
     pub(super) fn halted(&mut self) {
-        let mut terminations = self.of_kind(|kind| *kind == SpecKind::Termination);
+        let mut terminations = self.of_kind(SpecKind::is_goal);
         if terminations.is_empty()
             && let Some(&last) = self.stages().last()
         {
@@ -69,7 +70,7 @@ impl Assembly<'_> {
                     continue;
                 }
             };
-            for spec in predicates {
+            for spec in predicates.into_iter().chain(self.fair_predicates(k)) {
                 let (name, mut draft) = (self.name(spec), self.before(k));
                 let enough = match self.best(spec) {
                     Ok(Best::Unrelated) => continue,
@@ -91,6 +92,17 @@ impl Assembly<'_> {
                 );
             }
         }
+    }
+
+    /// The `#[fair]` functions that speak of the heard-of sets of round `k`.
+    fn fair_predicates(&self, k: usize) -> Vec<usize> {
+        let round = &self.algorithm.rounds[k].name;
+        let mut fair =
+            self.of_kind(|kind| matches!(kind, SpecKind::Fair { .. }) && is_asked(kind, k, round));
+        fair.retain(|spec| {
+            matches!(self.algorithm.specs[*spec].speaks, Speaks::Heard | Speaks::StateHeard)
+        });
+        fair
     }
 
     /// When a predicate has its best chance.

@@ -13,6 +13,8 @@
 //! others, good phases follow each other directly, and no stage has to be kept. Then the stages may
 //! be left out if [`CONSECUTIVE_PHASES`] good phases suffice.
 //!
+//! A termination with a rank need not follow from the last stage: see `ranks`.
+//!
 //! Worked example: two-phase commit has a waypoint before Outcome, so stage 1 is Prepare and Votes
 //! in one condition (`liveness/1/Votes/manager_decided`) and Outcome in another
 //! (`liveness/1/Outcome/all_decided`).
@@ -22,6 +24,7 @@ use super::world::{Lowered, Place};
 use crate::condition::{Condition, ConditionKind};
 use crate::name::Topic;
 use crate::origin::Origin;
+use crate::ranking::{Ranking, has_rank, recurring_stages};
 use crate::requirement::{Subject, claims};
 use heardof_core::ir::{EVENTUALLY_ALWAYS, SpecKind};
 use std::collections::BTreeSet;
@@ -57,8 +60,10 @@ impl Assembly<'_> {
 
     /// The stages whose good phases the proof of termination assumes.
     pub(super) fn good_stages(&self) -> BTreeSet<usize> {
-        let (stages, terminates) =
-            (self.stages(), !self.of_kind(|kind| *kind == SpecKind::Termination).is_empty());
+        let (mut stages, terminates) = (self.stages(), !self.of_kind(SpecKind::is_goal).is_empty());
+        if has_rank(&self.algorithm.source) {
+            stages.extend(recurring_stages(&self.algorithm.source));
+        }
         let needs_no_stages =
             self.algorithm.source.has_consecutive_good_phases() || !self.terminating().is_empty();
         if stages.is_empty() && terminates && needs_no_stages {
@@ -81,11 +86,15 @@ impl Assembly<'_> {
         }
         let source = &self.algorithm.source;
         for spec in self
-            .of_kind(|kind| *kind == SpecKind::Termination)
+            .of_kind(SpecKind::is_goal)
             .into_iter()
             .filter(|spec| claims(source, &source.specs[*spec]))
         {
             let name = self.name(spec);
+            if let Some(ranking) = Ranking::of(self.algorithm, spec) {
+                self.ranked(&ranking);
+                continue;
+            }
             if !self.terminating().is_empty() {
                 self.after_components(spec);
                 continue;
@@ -95,10 +104,16 @@ impl Assembly<'_> {
                 continue;
             }
             if last == 0 {
+                let why = match source.has_fairness() {
+                    true => format!("it has no rank; add a `#[rank({name})]`"),
+                    false => {
+                        "no stage of progress implies it; add a `#[progress(stage = 1)]`".into()
+                    }
+                };
                 self.gap(
                     Subject::Spec(spec),
                     &Topic::Termination { claim: name }.to_string(),
-                    "no stage of progress implies it; add a `#[progress(stage = 1)]`",
+                    &why,
                 );
                 continue;
             }

@@ -44,6 +44,10 @@ pub(crate) enum Meaning {
         step: usize,
     },
     Faulty,
+    /// The process that a goal takes.
+    GoalProcess,
+    /// The phases or rounds that the formulas leave out. An execution leaves out none.
+    Skipped,
     /// A bound on all numbers that are not forged.
     Large,
     Coordinator,
@@ -72,6 +76,11 @@ pub(crate) enum Whole {
     },
     Parameters,
     Input,
+    /// The value of the `#[rank]` function with this index.
+    Rank {
+        spec: usize,
+        copy: usize,
+    },
     /// An optional request.
     Request {
         step: usize,
@@ -151,8 +160,13 @@ impl World<'_> {
         for (&(round, step), symbols) in &self.corruption.forged {
             parts(Whole::Forged { round, step }, symbols);
         }
+        for (&(spec, copy), (symbols, _)) in &self.ranks.values {
+            parts(Whole::Rank { spec, copy }, symbols);
+        }
+        meanings.extend(self.ranks.skipped.values().map(|fun| (*fun, Meaning::Skipped)));
 
         let singles = [
+            (self.ranks.process, Meaning::GoalProcess),
             (self.terms.find("n"), Meaning::N),
             (self.numbers.get("phase").copied(), Meaning::Phase),
             (self.numbers.get("round").copied(), Meaning::Round),

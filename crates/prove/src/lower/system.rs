@@ -11,6 +11,7 @@
 use super::eval::{Eval, Hearing, Moment, Quantifier, closure, trouble};
 use super::occurs::{Holder, occurs, pinned};
 use super::simplify::{direction, holds_of_sizes, mentions};
+use super::sources::When;
 use super::symbols::element_sort;
 use super::value::{Mailbox, Value};
 use super::world::{Fact, Lowered, Place};
@@ -18,10 +19,43 @@ use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
-use heardof_core::ir::Pos;
+use heardof_core::ir::{Pos, Speaks};
 use heardof_core::typed::{Expr, HeardOfOp, Lambda, Pattern, SystemOp};
 
 impl<'a> Eval<'_, 'a> {
+    /// The arguments of a function of the specification that is asked about `when`.
+    pub(super) fn subjects(&mut self, speaks: Speaks, when: When) -> Lowered<Vec<Value>> {
+        let hearing = |place: Place| Hearing { step: place.copy, place };
+        Ok(match (speaks, when) {
+            (Speaks::State, When::At(place)) => {
+                self.systems[0] = Some(place);
+                vec![Value::System(0)]
+            }
+            (Speaks::Step, When::Step(old, new)) => {
+                self.systems = [Some(old), Some(new)];
+                vec![Value::System(0), Value::System(1)]
+            }
+            (Speaks::Heard, When::At(place)) => {
+                self.heard[0] = Some(hearing(place));
+                vec![Value::Heard(0)]
+            }
+            (Speaks::StateHeard, When::At(place)) => {
+                (self.systems[0], self.heard[0]) = (Some(place), Some(hearing(place)));
+                vec![Value::System(0), Value::Heard(0)]
+            }
+            (Speaks::Size, _) => {
+                let n = self.terms().n();
+                vec![Value::Scalar(n), self.world.parameter_values()]
+            }
+            (speaks, _) => {
+                return trouble(
+                    Pos::default(),
+                    format!("a function over {speaks:?} is unsupported"),
+                );
+            }
+        })
+    }
+
     /// The round boundary whose states an expression of type `System` refers to.
     pub(super) fn system(&mut self, e: &'a Expr) -> Lowered<Place> {
         let place = if let Value::System(k) = self.eval(e)? { self.systems[k] } else { None };
@@ -313,6 +347,7 @@ impl<'a> Eval<'_, 'a> {
             HeardOfOp::SecureKernel => Value::Set(Some(self.kernel(ho, true)?)),
             HeardOfOp::KernelBefore => Value::Set(Some(self.kernel_at(ho.place)?)),
             HeardOfOp::Uniform => Value::Scalar(self.uniform(ho)?),
+            HeardOfOp::IsCalm => Value::Scalar(self.terms().bool(true)),
             HeardOfOp::MinLen => Value::Scalar(self.least(ho)?),
             HeardOfOp::Forall | HeardOfOp::ForallPairs => over_processes(self, Quantifier::Forall)?,
             HeardOfOp::Exists => over_processes(self, Quantifier::Exists)?,

@@ -93,6 +93,18 @@ pub(super) struct LatticeSymbols {
     pub(super) joining: Option<Var>,
 }
 
+/// The symbols of ranking arguments, declared when they are first spoken of.
+#[derive(Clone, Default)]
+pub(super) struct RankSymbols {
+    /// The process that a goal takes.
+    pub(super) process: Option<Fun>,
+    /// By the index of a rank and the copy of the state, each with its definition.
+    pub(super) values: BTreeMap<(usize, usize), (Symbols, Term)>,
+    /// How many phases or rounds the formulas leave out before the phase of an event, by its number
+    /// and the unit.
+    pub(super) skipped: BTreeMap<(usize, &'static str), Fun>,
+}
+
 /// What range conditions need: see `ranges`.
 #[derive(Clone)]
 pub(super) struct Ranges {
@@ -145,6 +157,7 @@ pub(super) struct World<'a> {
     pub(super) corruption: Corruption,
     pub(super) waiting: Waiting,
     pub(super) ranges: Ranges,
+    pub(super) ranks: RankSymbols,
 }
 
 /// How formulas state the coordinator.
@@ -212,6 +225,7 @@ impl<'a> World<'a> {
             corruption: Corruption::default(),
             waiting: Waiting::Block,
             ranges,
+            ranks: RankSymbols::default(),
         };
         let (state, parameters, input) =
             (world.copies[0].clone(), world.parameters.clone(), world.input.clone());
@@ -303,13 +317,15 @@ impl<'a> World<'a> {
     pub(super) fn phase(&mut self, place: Place) -> Term {
         let first = if place.start { self.terms.int(0) } else { self.number("phase", Sort::Time) };
         let later = self.terms.int(place.phases as i64);
-        self.terms.add([first, later])
+        let skipped = self.skipped(place, "phase", Sort::Time);
+        self.terms.add([first, later].into_iter().chain(skipped))
     }
     /// The number of the round at a place.
     pub(super) fn round(&mut self, place: Place) -> Term {
         let first = if place.start { self.terms.int(0) } else { self.number("round", Sort::Int) };
         let later = self.terms.int(place.copy as i64);
-        self.terms.add([first, later])
+        let skipped = self.skipped(place, "round", Sort::Int);
+        self.terms.add([first, later].into_iter().chain(skipped))
     }
 
     /// The parameters of the instance.

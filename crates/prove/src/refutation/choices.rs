@@ -55,13 +55,13 @@ impl Chosen<'_> {
     }
 
     /// The request of the application.
-    fn request(&self, p: Pid) -> Option<String> {
+    pub(super) fn request(&self, p: Pid) -> Option<String> {
         let sort = Sort::Option(Box::new(given_request(self.algorithm).clone()));
         let is_given = self.extension.has_requests() && self.holds("has_request", p);
         is_given.then(|| self.text("request_request", &sort, p)).filter(|text| text != "None")
     }
 
-    fn events(&self, p: Pid) -> Option<String> {
+    pub(super) fn events(&self, p: Pid) -> Option<String> {
         let heard = self.reader.element(&format!("HO{}", self.prime()), &[at(p)]);
         let is_heard = |q: &Pid| matches!(heard, Some(Element::Set(set)) if set.contains(&at(*q)));
 

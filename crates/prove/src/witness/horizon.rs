@@ -19,7 +19,7 @@ pub(super) const MAX_AWAITED_CONSTANT: u64 = 1024;
 /// The largest constant that a run waits for before its good phases.
 const MAX_DELAY: u64 = 20_000;
 /// The latest phase to which a run is extrapolated.
-const MAX_PHASE: u64 = 1 << 40;
+pub(super) const MAX_PHASE: u64 = 1 << 40;
 /// The longest cycle, in phases.
 const MAX_CYCLE: usize = 256;
 

@@ -6,7 +6,9 @@
 use super::mentions::Mentions;
 use crate::crosscheck::Sampler;
 use crate::lower::liveness::CONSECUTIVE_PHASES;
+use crate::ranking::{has_rank, recurring_stages};
 use crate::requirement::claims;
+use crate::written::Written;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::Component;
 use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, Speaks, SpecKind, SpecText, schedule};
@@ -101,8 +103,11 @@ fn good_stages(algorithm: &Algorithm) -> Vec<usize> {
     });
     let mut stages: BTreeSet<usize> = stages.collect();
 
-    let terminates =
-        |spec: &SpecText| spec.kind == SpecKind::Termination && claims(algorithm, spec);
+    if has_rank(algorithm) {
+        stages.extend(recurring_stages(algorithm));
+    }
+
+    let terminates = |spec: &SpecText| spec.kind.is_goal() && claims(algorithm, spec);
     if stages.is_empty()
         && algorithm.specs.iter().any(terminates)
         && let Some(slowest) = algorithm.components.iter().map(phases_to_terminate).max()
@@ -151,6 +156,8 @@ pub(super) struct Model<'a> {
     pub(super) lasting: Rules,
     /// The good phases that the proof of termination assumes, in order.
     pub(super) good: Vec<Rules>,
+    /// Evaluates the `#[fair]` functions.
+    pub(super) written: Option<Written>,
 }
 
 impl<'a> Model<'a> {
@@ -179,6 +186,7 @@ impl<'a> Model<'a> {
             any,
             lasting: Rules::new(typed, Some(EVENTUALLY_ALWAYS)),
             good: stages.into_iter().map(|stage| Rules::new(typed, Some(stage))).collect(),
+            written: Written::new(machine.algorithm()),
         }
     }
 

@@ -5,7 +5,8 @@
 //! back, loses messages in it, and keeps losing them in the same way.
 
 use super::adversary::Tactic;
-use super::model::{Fuel, Model, Point, Rules, STATE};
+use super::fairness::FairEvent;
+use super::model::{Fuel, Model, Point, Rules, STATE, TIME};
 use super::{Extent, Witness, horizon};
 use crate::crosscheck::Sampler;
 use heardof_core::Pid;
@@ -20,6 +21,10 @@ const MAX_WORK_PER_PHASE: usize = 1 << 20;
 const TRIES_BITS: usize = 11;
 /// How often a run is taken back after its good phases, before other good phases are tried.
 const MAX_SETBACKS: usize = 8;
+/// The random tactics for a round in which a fair event is due.
+const TRIES_FOR_EVENT: usize = 32;
+/// How many other phases may pass while a fair event is due.
+const MAX_PHASES_BEFORE_EVENT: usize = 64;
 /// So many phases must precede a function without a result, for a run to count up to there.
 const MIN_PHASES_BEFORE_OVERFLOW: usize = 4;
 
@@ -60,6 +65,10 @@ pub(super) struct Walk<'a> {
     /// Whether they have excluded a round after a process had halted.
     pub(super) has_seen_halt: bool,
     pub(super) has_passed_good_phases: bool,
+    /// The fair event that has to happen in the current phase.
+    due: Option<FairEvent>,
+    /// The one that the run has waited for in vain.
+    pub(super) missed_event: Option<FairEvent>,
 }
 
 impl<'a> Walk<'a> {
@@ -75,6 +84,8 @@ impl<'a> Walk<'a> {
             furthest: 0,
             has_seen_halt: false,
             has_passed_good_phases: false,
+            due: None,
+            missed_event: None,
         }
     }
 
@@ -167,11 +178,83 @@ impl<'a> Walk<'a> {
         }
 
         self.has_passed_good_phases = true;
+        let events = FairEvent::all(model, self.start);
+        let varies = events.iter().any(|event| event.effects(model).intersects(STATE | TIME));
+        let varies = varies || !events.is_empty() && model.lasting.varies();
+        at = self.fair_run(at, &events, varies && self.is_thorough, fuel)?;
+        let fair_rounds = at.system.round;
+
         self.plan
             .iter_mut()
             .filter(|tactic| **tactic == Tactic::Busy)
             .for_each(|tactic| *tactic = Tactic::Quiet);
-        self.prolong(at, &model.lasting, MAX_SETBACKS, fuel)
+        let mut witness = self.prolong(at, &model.lasting, MAX_SETBACKS, fuel)?;
+        if varies && witness.extent != Extent::Halted {
+            witness.extent = Extent::Rounds(fair_rounds);
+        }
+        Some(witness)
+    }
+
+    /// Lets each event happen in a lasting phase. A long run repeats that beyond all constants.
+    fn fair_run(
+        &mut self,
+        mut at: Point,
+        events: &[FairEvent],
+        is_long: bool,
+        fuel: &mut Fuel,
+    ) -> Option<Point> {
+        let model = self.model;
+        let phases = if is_long { horizon::phases(model, self.start) } else { 0 };
+        let end = at.system.round + phases * model.rounds();
+        at = self.each_event(at, events, fuel)?;
+        while at.system.round < end && !at.active.is_empty() {
+            at = self.each_event(at, events, fuel)?;
+        }
+
+        // The same state at a later time is an estimate, so it can only reject the run.
+        if is_long && events.iter().any(|event| event.effects(model).intersects(TIME)) {
+            let mut distant = at.clone();
+            distant.system.round = horizon::MAX_PHASE as usize * model.rounds();
+            let furthest = self.furthest;
+            self.each_event(distant, events, fuel)?;
+            self.furthest = furthest;
+        }
+        Some(at)
+    }
+
+    fn each_event(
+        &mut self,
+        mut at: Point,
+        events: &[FairEvent],
+        fuel: &mut Fuel,
+    ) -> Option<Point> {
+        for event in events {
+            self.missed_event = Some(*event);
+            at = self.await_event(at, *event, fuel)?;
+        }
+        self.missed_event = None;
+        Some(at)
+    }
+
+    /// The state after the next lasting phase in which `event` happens.
+    fn await_event(&mut self, mut at: Point, event: FairEvent, fuel: &mut Fuel) -> Option<Point> {
+        let model = self.model;
+        self.tries = self.tries.max(TRIES_FOR_EVENT);
+        for _ in 0..MAX_PHASES_BEFORE_EVENT {
+            self.due = Some(event);
+            let next = self.phase(&at, &model.lasting, Mode::Ordinary, fuel);
+            self.due = None;
+            if let Ok(next) = next {
+                return Some(next);
+            }
+
+            self.change_tactics();
+            at = self.phase(&at, &model.lasting, Mode::Ordinary, fuel).ok()?;
+            if !fuel.spend_work(horizon::work(model, &at.system)) {
+                break;
+            }
+        }
+        None
     }
 
     /// Continues a run under `rules` until it halts, has a cycle or is long enough.
@@ -367,6 +450,7 @@ impl<'a> Walk<'a> {
                 return Ok(at);
             }
             match model.execute(&at.system, ho, &tactic.requests(model, sampler), sampler) {
+                Some(next) if self.due.is_some_and(|due| !due.admits(model, &at, &next)) => {}
                 Some(next) => return Ok(next),
                 None => obstacle = Obstacle::Stuck,
             }

@@ -42,6 +42,7 @@ impl<P: Specified> Oracle<P> {
     /// As [`Oracle::bound`], of the correct processes.
     pub(crate) fn bound_of(&self, case: &Case<'_, P>) -> Bound {
         let bound = match self.stages {
+            0 if crate::liveness::assumes_fairness::<P>() => return Bound::Open,
             0 if self.promises_outputs || self.termination.is_empty() => return Bound::Open,
             0 => self.execute(case, Depth::Comparison, |it| self.first_termination(case, it)),
             _ => self.execute(case, Depth::Predicates, |it| self.count_good_phases(case, it)),

@@ -110,7 +110,16 @@ impl Lower<'_> {
         if matches!(self.rules.item, Item::Process | Item::Round)
             || self.rules.siblings.get(&self.own) == Some(&Sibling::Marked)
         {
-            return text;
+            // Only a rank has integers in its result, and no mark fixes their types.
+            let is_marked = !matches!(self.rules.item, Item::Process | Item::Round);
+            return match &sig.output {
+                ReturnType::Type(_, ty)
+                    if is_marked && types::has_name(ty.to_token_stream(), &types::INTEGERS) =>
+                {
+                    self.ascribe(ty, at, text)
+                }
+                _ => text,
+            };
         }
         if !changed.is_empty() {
             self.refuse_mutable_result(sig);

@@ -13,7 +13,7 @@ use syn::ext::IdentExt;
 use syn::{Attribute, Expr, ExprLit, Lit, LitStr, Meta};
 
 /// The names of the marks.
-pub(crate) const MARKS: [&str; 11] = [
+pub(crate) const MARKS: [&str; 13] = [
     "property",
     "invariant",
     "lemma",
@@ -25,6 +25,8 @@ pub(crate) const MARKS: [&str; 11] = [
     "termination",
     "sometimes",
     "restart_limit",
+    "fair",
+    "rank",
 ];
 
 /// The documentation: lines trimmed, joined by line breaks.

@@ -40,6 +40,10 @@ pub enum MarkKind {
     Liveness(Vec<Path>, Option<usize>),
     /// `#[progress(stage = k, before(A, B))]`
     Progress(usize, Vec<Path>),
+    /// `#[fair(rounds(A, B))]`; no rounds: all
+    Fair(Vec<Path>),
+    /// `#[rank(goal)]`
+    Rank(Ident),
 }
 
 impl MarkKind {
@@ -48,6 +52,7 @@ impl MarkKind {
         match self {
             MarkKind::Before(rounds)
             | MarkKind::Lemma(rounds)
+            | MarkKind::Fair(rounds)
             | MarkKind::Liveness(rounds, _)
             | MarkKind::Progress(_, rounds) => rounds,
             _ => &[],
@@ -195,6 +200,12 @@ const USE: &str = "the forms are `invariant(always)`, `invariant(before(A, B))`,
                    `liveness(eventually_always)` and `progress(stage = 1, before(A))`";
 
 fn parse_mark(name: &Ident, attr: &Attribute) -> syn::Result<MarkKind> {
+    if name == "rank" {
+        let message = "`rank` names one `#[termination]` function\nhelp: write `#[rank(served)]`";
+        let goal = attr.parse_args().map_err(|_| syn::Error::new_spanned(attr, message))?;
+        return Ok(MarkKind::Rank(goal));
+    }
+
     let words = match &attr.meta {
         Meta::Path(_) => vec![],
         Meta::List(list) => list
@@ -210,7 +221,7 @@ fn parse_mark(name: &Ident, attr: &Attribute) -> syn::Result<MarkKind> {
     };
     let allowed: &[&str] = match name.to_string().as_str() {
         "invariant" => &["always", "before"],
-        "lemma" => &["rounds"],
+        "lemma" | "fair" => &["rounds"],
         "liveness" => &["rounds", "stage", "eventually_always"],
         "progress" => &["stage", "before"],
         _ => &[],
@@ -272,6 +283,7 @@ fn assemble(name: &Ident, attr: &Attribute, words: Vec<Word>) -> syn::Result<Mar
         ("sometimes", ..) => MarkKind::Sometimes,
         ("restart_limit", ..) => MarkKind::RestartLimit,
         ("lemma", ..) => MarkKind::Lemma(rounds),
+        ("fair", ..) => MarkKind::Fair(rounds),
         ("safety", ..) => MarkKind::Safety,
         ("initial", ..) => MarkKind::Initial,
         ("resilience", ..) => MarkKind::Resilience,
@@ -326,6 +338,8 @@ mod tests {
             mark(parse_quote!(#[liveness(eventually_always)])),
             Ok(MarkKind::Liveness(vec![], Some(EVENTUALLY_ALWAYS)))
         );
+        assert_eq!(mark(parse_quote!(#[fair(rounds(A))])), Ok(MarkKind::Fair(rounds(&["A"]))));
+        assert_eq!(mark(parse_quote!(#[rank(done)])), Ok(MarkKind::Rank(parse_quote!(done))));
         assert_eq!(mark(parse_quote!(#[termination])), Ok(MarkKind::Termination));
     }
 
@@ -349,6 +363,8 @@ mod tests {
             parse_quote!(#[progress(eventually_always)]),
             "`progress` takes no `eventually_always`",
         );
+        check(parse_quote!(#[fair(stage = 1)]), "`fair` takes no `stage`");
+        check(parse_quote!(#[rank]), "`rank` names one `#[termination]` function");
         check(parse_quote!(#[progress]), "`progress` without a stage");
         check(parse_quote!(#[progress(stage = 0)]), "a stage is a number from 1");
         check(parse_quote!(#[liveness(stage = 101)]), "a stage is at most 100");

@@ -10,8 +10,7 @@ const PAGE: &str = "docs/book/src/recipes.md";
 const LOOPS: &str = "loops-and-collections";
 
 /// Each recipe, with a text in it and a replacement that violates its claim.
-const MISTAKES: [(&str, &str, &str); 5] = [
-    ("served", "p.queue.push(client)", "p.queue.insert(0, client)"),
+const MISTAKES: [(&str, &str, &str); 4] = [
     ("fifo", "sent.get(p.delivered.len())", "sent.last()"),
     ("lease", "2 * LEASE_TICKS", "LEASE_TICKS"),
     ("choices", "p.on_first && p.on_second", "p.on_first"),
@@ -19,13 +18,7 @@ const MISTAKES: [(&str, &str, &str); 5] = [
 ];
 
 /// Edits that make a first draft of a recipe, and the section that its diagnostic names.
-const DRAFTS: [(&str, &str, &str, &str); 6] = [
-    (
-        "served",
-        "s: &System<Self>",
-        "s: &System<Self>, c: Pid",
-        "every-request-is-eventually-served",
-    ),
+const DRAFTS: [(&str, &str, &str, &str); 5] = [
     ("fifo", "sent: Vec<u8>", "sent: VecDeque<u8>", "a-fifo-channel"),
     (
         "choices",

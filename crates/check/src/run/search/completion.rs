@@ -10,8 +10,9 @@ use super::schedule::Schedule;
 use super::track::{Extent, Track};
 use super::{End, Origin, conclusion};
 use crate::options::Options;
-use crate::requirement::Status;
+use crate::requirement::{Reason, Requirement, Status};
 use crate::run::batch::Batch;
+use crate::run::loops::required_size;
 use heardof_core::coverage::Claim;
 
 /// Each try gets this part of the caller's budget.
@@ -60,6 +61,40 @@ pub(super) fn complete_liveness(main: &mut Schedule<'_>, end: End, work: u64) ->
                 main.tracks[k].best = earlier;
             }
             break;
+        }
+    }
+    spent
+}
+
+/// Gives the small sizes that have no level one of a single phase, if a termination is left to the
+/// search for fair loops: that search covers only sizes with a level. Returns the work, and adds
+/// violations to `main`.
+pub(super) fn add_small_sizes(main: &mut Schedule<'_>, end: End, work: u64) -> u64 {
+    let is_missing = |track: &Track| track.best.is_none() && track.n <= required_size(main.batch);
+    let tracks = main.full_tracks().iter().enumerate();
+    let missing = Vec::from_iter(tracks.filter(|(_, it)| is_missing(it)).map(|(k, it)| (k, it.n)));
+    let is_open = |it: &Requirement| it.status == Status::Unknown(Reason::Bounded);
+    if missing.is_empty()
+        || !main.batch.facts.uses_round
+        || !conclusion(main, end).requirements.iter().any(is_open)
+    {
+        return 0;
+    }
+
+    let (batch, mut spent) = (Batch { unfoldable: true, ..main.batch }, 0);
+    for (k, n) in missing {
+        let Ok(level) = level(batch, main.monitor, n, Depth::Phases(1), Some(work / BUDGET_PART))
+        else {
+            break;
+        };
+        spent += level.cost;
+
+        if !level.sweep.violations.is_empty() {
+            main.violations = level.sweep.violations;
+            main.origin = Origin::Search;
+            break;
+        } else if level.cause.is_none() {
+            main.tracks[k].best = Some(level.sweep);
         }
     }
     spent

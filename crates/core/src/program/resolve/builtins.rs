@@ -217,6 +217,7 @@ impl<'a> Resolver<'a> {
             HeardOfOp::SecureKernel => Term::method(Method::SecureKernel(heard)),
             HeardOfOp::KernelBefore => Term::method(Method::KernelBefore(domain)),
             HeardOfOp::Uniform => Term::Test(Test::Uniform(heard)),
+            HeardOfOp::IsCalm => Term::Test(Test::Always(true)),
             HeardOfOp::MinLen => Term::Count(Count::MinLen(heard)),
             HeardOfOp::Forall | HeardOfOp::Exists => {
                 self.quantifier(op == HeardOfOp::Forall, domain, &args[1])?

@@ -1,15 +1,11 @@
-//! Recipe: every request is eventually served. A server serves one waiting client in each phase.
-//!
-//! `heardof check served.rs -n 4`
+//! Each client of a queue is served. The rank is its place in the queue.
 
 use heardof::prelude::*;
 
 #[pure]
 const SERVER: Pid = Pid::new(0);
 
-/// The parameter is the client that the claim is about. The algorithm never reads it.
 #[derive(State, Default)]
-#[parameters(Pid)]
 pub struct Node {
     pub waiting: bool,
     pub queue: Vec<Pid>,
@@ -19,7 +15,7 @@ pub struct Node {
 impl Process for Node {
     type Input = ();
     type Rounds = (Ask, Serve);
-    fn init(_: (), _: &Context<Pid>) -> Self {
+    fn init(_: (), _: &Context) -> Self {
         Self::default()
     }
 }
@@ -29,10 +25,10 @@ pub struct Ask;
 #[round]
 impl Round<Node> for Ask {
     type Message = ();
-    fn send(p: &Node, _: &Context<Pid>) -> Outbox<()> {
+    fn send(p: &Node, _: &Context) -> Outbox<()> {
         if p.waiting { to(SERVER, ()) } else { silent() }
     }
-    fn update(p: &mut Node, mailbox: &Mailbox<()>, ctx: &Context<Pid>) {
+    fn update(p: &mut Node, mailbox: &Mailbox<()>, ctx: &Context) {
         for (client, _) in mailbox.iter() {
             if !p.queue.contains(&client) {
                 p.queue.push(client);
@@ -49,10 +45,10 @@ pub struct Serve;
 #[round]
 impl Round<Node> for Serve {
     type Message = ();
-    fn send(p: &Node, _: &Context<Pid>) -> Outbox<()> {
+    fn send(p: &Node, _: &Context) -> Outbox<()> {
         p.queue.first().map_or_else(silent, |client| to(*client, ()))
     }
-    fn update(p: &mut Node, mailbox: &Mailbox<()>, _: &Context<Pid>) {
+    fn update(p: &mut Node, mailbox: &Mailbox<()>, _: &Context) {
         if !p.queue.is_empty() {
             p.queue.remove(0);
         }
@@ -69,7 +65,12 @@ impl Node {
         ho.min_len() == ho.n()
     }
     #[termination]
-    pub fn served(s: &System<Self>) -> bool {
-        !s[*s.parameters()].waiting
+    pub fn served(s: &System<Self>, p: Pid) -> bool {
+        !s[p].waiting
+    }
+    /// Tuples are compared from the left. The number of phases depends on n, so no stages can do this.
+    #[rank(served)]
+    pub fn place(s: &System<Self>, p: Pid) -> (bool, usize) {
+        s[SERVER].queue.iter().position(|q| *q == p).map_or((true, 0), |k| (false, k))
     }
 }

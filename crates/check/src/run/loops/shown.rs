@@ -1,0 +1,113 @@
+//! The run of a fair loop, and what keeps it fair.
+//!
+//! Example: "`compacted` never holds in a fair run, which repeats for ever from round 2. It is fair:
+//! `reads_end(p1)` in round 2, `reads_end(p2)` in round 3".
+
+use super::region::Lasso;
+use super::system::{Goal, Kind, Path, State, System};
+use crate::counterexample::{Counterexample, Round};
+use crate::explore::Halt;
+use crate::predicate::set_of;
+use crate::violation::{Violation, ViolationKind};
+use heardof_core::Pid;
+use heardof_core::machine::Stuck;
+
+/// The violation of `goal` by `lasso`.
+pub(super) fn violation(
+    system: &mut System<'_>,
+    goal: &Goal,
+    lasso: &Lasso,
+) -> Result<Violation, Halt> {
+    let (set, start) = (system.stepper.set, system.reached()[0]);
+    let first = system.stepper.system(system.states.row(start), &system.firsts).now;
+    let run = Counterexample {
+        n: set.n,
+        parameters: set.parameters.clone(),
+        inputs: system.inputs.clone(),
+        initially: first.clone(),
+        before: first,
+        rounds: vec![],
+        byzantine: set_of(set.fault.byzantine),
+        stuck: None,
+    };
+
+    let prefix = system.run_to(lasso.start);
+    let mut walk = Walk { system, run, at: start };
+    walk.rounds(Kind::Any, &prefix)?;
+    walk.phases(&lasso.stem)?;
+
+    // The first laps may add to the old messages, which the loop does not use.
+    let loop_start = loop {
+        let (before, first) = (walk.at, walk.run.rounds.len());
+        walk.phases(&lasso.lap)?;
+        if lasso.grows || walk.at == before {
+            break first;
+        }
+    };
+
+    let Walk { system, run, .. } = walk;
+    run.replay(set.machine).map_err(|why| defect(&why))?;
+    let property = set.machine.algorithm().specs[goal.spec].name.clone();
+    let explanation = format!(
+        "`{property}{}` need not hold in a fair run: it repeats for ever from round {loop_start}{}, \
+         with {}",
+        goal.process.map_or(String::new(), |p| format!("({})", Pid::new(p))),
+        if lasso.grows { ", each time with larger numbers" } else { "" },
+        fairness(system, &lasso.lap, loop_start)
+    );
+    Ok(Violation {
+        loop_start: Some(loop_start),
+        loop_grows: lasso.grows,
+        ..Violation::new(property, ViolationKind::Liveness, explanation, run)
+    })
+}
+
+/// Each event with the rounds in which it happens, if `lap` begins with the round `first`.
+fn fairness(system: &System<'_>, lap: &Path, first: usize) -> String {
+    let length = system.stepper.rounds;
+    let events = system.events.iter().enumerate().filter_map(|(k, event)| {
+        let start = first + length * lap.iter().position(|(kind, _)| *kind == Kind::Event(k))?;
+        Some(match length {
+            1 => format!("{} in round {start}", event.name),
+            _ => format!("{} in rounds {start}..{}", event.name, start + length - 1),
+        })
+    });
+    Vec::from_iter(events).join(", ")
+}
+
+fn defect(what: &str) -> Halt {
+    Halt::Function("a run", Stuck::Sort(format!("{what}; this is a defect of the checker")))
+}
+
+/// A run that is being built, with all its old messages.
+struct Walk<'w, 'a> {
+    system: &'w mut System<'a>,
+    run: Counterexample,
+    at: State,
+}
+
+impl Walk<'_, '_> {
+    fn phases(&mut self, path: &Path) -> Result<(), Halt> {
+        for (kind, target) in path.iter().copied() {
+            let rounds =
+                self.system.rounds_to(kind, self.at, &|it, end| it.settling(end) == target)?;
+            self.rounds(kind, &rounds.ok_or_else(|| defect("a phase of a loop is missing"))?)?;
+        }
+        Ok(())
+    }
+
+    fn rounds(&mut self, kind: Kind, states: &[State]) -> Result<(), Halt> {
+        let is_good = matches!(kind, Kind::Event(k) if self.system.events[k].is_good_phase);
+        for state in states {
+            let target = self.system.states.row(*state).to_vec();
+            let concrete = self.system.with_rule(kind, self.at, |stepper, row, firsts, rule| {
+                stepper.concrete(row, firsts, rule, &target, true, is_good)
+            });
+            let concrete = concrete.map_err(|why| Halt::Function("a run", why))?;
+            let concrete = concrete.ok_or_else(|| defect("a round could not be made concrete"))?;
+            self.run.rounds.push(Round { number: self.run.rounds.len(), ..concrete.round });
+            self.at = *state;
+        }
+        Ok(())
+    }
+}

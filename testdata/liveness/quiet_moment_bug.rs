@@ -1,0 +1,36 @@
+//! A server compacts when no reader is active. Each read ends, but two readers can always overlap.
+
+use heardof::prelude::*;
+const SERVER: Pid = Pid::new(0);
+#[derive(State, Default)]
+pub struct Node { pub reading: bool, pub compacted: bool }
+#[process]
+impl Process for Node {
+    type Input = ();
+    type Rounds = (Report,);
+    fn init(_: (), ctx: &Context) -> Self { Self { reading: ctx.id() != SERVER, compacted: false } }
+}
+pub struct Report;
+#[round]
+impl Round<Node> for Report {
+    type Message = bool;
+    fn send(p: &Node, _: &Context) -> Outbox<bool> { to(SERVER, p.reading) }
+    fn update(p: &mut Node, mailbox: &Mailbox<bool>, ctx: &Context) {
+        if ctx.id() == SERVER {
+            p.compacted |= mailbox.count(|reading| !*reading) == ctx.n();
+        } else {
+            p.reading = !ctx.coin();
+        }
+    }
+}
+#[spec]
+impl Node {
+    #[resilience]
+    pub fn three(n: usize, _: &()) -> bool { n == 3 }
+    #[liveness(eventually_always)]
+    pub fn connected(ho: &HeardOf<Self>) -> bool { ho.min_len() == ho.n() }
+    #[fair]
+    pub fn reads_end(ho: &HeardOf<Self>, p: Pid) -> bool { ho.coin(p) }
+    #[termination]
+    pub fn compacted(s: &System<Self>) -> bool { s[SERVER].compacted }
+}
