@@ -31,7 +31,7 @@ use crate::options::{CheckError, Options, Values};
 use crate::predicate::{Rule, Unsupported, of_round};
 use crate::quorums::tightest;
 use crate::requirement::{Assessment, Reason, Status, is_liveness};
-use crate::scope::Scope;
+use crate::scope::{Scope, intersect};
 use crate::text::{Engine, Facts};
 use crate::violation::Violation;
 use assemble::assemble;
@@ -344,7 +344,7 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
         left_out.iter().all(|row| row.n != n)
             && incomplete.as_ref().is_none_or(|stopped| stopped.n != n)
     };
-    let (scope, cuts) = covered::covered(batch, &rows, &is_finished, forged.is_some(), probes);
+    let (mut scope, cuts) = covered::covered(batch, &rows, &is_finished, forged.is_some(), probes);
     let is_empty = || search::probes::excludes_all_runs(batch, &rows);
     let (mut report, mut coverage) = assemble(batch, &rows, violations, forged, &is_empty);
     report.notes.extend(notes.into_iter().map(Note::Scope));
@@ -377,6 +377,7 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     for goal in requirements.iter_mut().filter(|it| it.kind.is_goal() && it.status == Status::Holds)
     {
         goal.scope = goal_scopes.remove(&goal.name);
+        goal.scope.iter().for_each(|own| intersect(&mut scope, own));
         let notes =
             batch.text.program().map(|it| loops::circular_assumptions(it.typed(), &goal.name));
         report.notes.extend(notes.into_iter().flatten().map(Note::Scope));

@@ -17,6 +17,15 @@ pub struct Scope {
     pub all_parameters: bool,
 }
 
+/// Reduces `scopes` to the sizes and phases that `others` cover too.
+pub(crate) fn intersect(scopes: &mut Vec<Scope>, others: &[Scope]) {
+    scopes.retain_mut(|scope| {
+        let Some(other) = others.iter().find(|other| other.n == scope.n) else { return false };
+        scope.phases = scope.phases.into_iter().chain(other.phases).min();
+        true
+    });
+}
+
 /// The sizes, values and phases of `scopes`, which are sorted by size; `None` if there is none.
 pub fn describe(scopes: &[Scope]) -> Option<String> {
     let fewest = scopes.iter().map(|scope| scope.values).min()?;

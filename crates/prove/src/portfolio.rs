@@ -31,6 +31,19 @@ pub(crate) enum Attempt {
     Values(Focus, Manner),
     /// The ground engine with the laws that count indices, which all other attempts leave out.
     Indices(Slice, Manner),
+    /// The ground engine with the conjuncts on which a condition of a rank depends.
+    Rank(Support, Manner),
+    /// The solver's own quantifiers with [`Support::Uncounted`].
+    RankQuantified,
+}
+
+/// A choice among the conjuncts on which a condition of a rank depends.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Support {
+    /// None that counts, and none about single iterations of a loop.
+    Uncounted,
+    /// All.
+    Connected,
 }
 
 /// A choice among the hypotheses of [`Slice::Universal`].
@@ -113,6 +126,8 @@ pub(crate) struct Profile {
     pub has_channels: bool,
     /// Its goal is a lemma.
     pub is_lemma: bool,
+    /// It is a condition of a rank.
+    pub is_of_rank: bool,
     pub has_lemmas: bool,
     pub has_steps: bool,
     /// It has laws that count indices.
@@ -150,6 +165,8 @@ pub(crate) type Entry = (Attempt, u32, fn(&Profile) -> bool);
 /// counterexample with three processes. For the others it matters most to leave out what is not
 /// needed.
 const GLANCE: &[Entry] = &[
+    (Attempt::RankQuantified, 1, |p| p.is_of_rank && p.hasty),
+    (Attempt::Rank(Support::Uncounted, Manner::Plain), 4, |p| p.is_of_rank),
     (Attempt::Rounds, 40, |p| p.has_steps),
     (Attempt::Values(Focus::Round, Manner::Plain), 8, |p| {
         p.assumes_value_counts && !p.counts_values
@@ -191,6 +208,9 @@ const GLANCE: &[Entry] = &[
 /// restart pays.
 const PASS: &[Entry] = &[
     (Attempt::Rounds, 40, |p| p.has_steps),
+    (Attempt::RankQuantified, 8, |p| p.is_of_rank && p.hasty),
+    (Attempt::Rank(Support::Uncounted, Manner::Plain), 16, |p| p.is_of_rank),
+    (Attempt::Rank(Support::Connected, Manner::Triggered), 12, |p| p.is_of_rank),
     (Attempt::Ground(Slice::Universal, Manner::Kept), 12, |p| !p.keyed && p.keeps_a_claim),
     (Attempt::Conjuncts(Cone::Universal, Manner::Plain), 4, |p| p.keyed),
     (Attempt::Conjuncts(Cone::Wide, Manner::Plain), 4, |p| p.keyed),

@@ -101,7 +101,7 @@ pub(crate) fn recurring_stages(algorithm: &Algorithm) -> BTreeSet<usize> {
 }
 
 /// Whether a good phase of `stage` has a predicate that the phases around it lack.
-fn demands_more(algorithm: &Algorithm, stage: usize) -> bool {
+pub(crate) fn demands_more(algorithm: &Algorithm, stage: usize) -> bool {
     algorithm.rounds.iter().any(|round| {
         let specs = algorithm.specs.iter().filter(|spec| spec.kind.constrains(stage, &round.name));
         let (lasting, others): (Vec<_>, Vec<_>) =

@@ -8,6 +8,7 @@
 
 mod cone;
 mod images;
+mod ranks;
 
 use crate::name::Topic;
 pub use crate::portfolio::Slice;
@@ -80,6 +81,12 @@ fn given(terms: &Terms, formula: Term) -> BTreeSet<Fun> {
         terms.symbol(*fun).role == Role::Given && !terms.symbol(*fun).arguments.is_empty()
     };
     terms.occurring(&[formula]).into_iter().filter(wanted).collect()
+}
+
+/// Whether a cardinality or n occurs.
+pub(crate) fn counts(terms: &Terms, formula: Term) -> bool {
+    let n = terms.find("n");
+    terms.facts(formula).counts || terms.occurring(&[formula]).iter().any(|&fun| Some(fun) == n)
 }
 
 /// Whether the formula, true or false as `positive` says, claims that something exists.

@@ -40,6 +40,7 @@ const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 24] = [
     ("compositions", TOOLS, "compose --seed FIRST --cases COUNT", 100),
     ("late messages, restarts, roles", TOOLS, "features --seed FIRST --cases COUNT", 150),
     ("calls and restarts", TOOLS, "observe --seed FIRST --cases COUNT", 150),
+    ("fairness and ranks", TOOLS, "ranks --seed FIRST --cases COUNT", 200),
     ("log simulation", LOG, "campaign FIRST COUNT", 200),
     ("log with algorithms", LOG, "campaign FIRST COUNT mixed", 200),
     ("log with stable_log", LOG, "campaign FIRST COUNT stable_log", 200),

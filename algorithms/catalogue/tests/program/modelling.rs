@@ -71,5 +71,5 @@ fn ranks_prove_only_goals_that_fair_runs_reach() {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);
     }
-    assert_cases("ranks", &["prove", "certify"]);
+    assert_cases("ranks", &["prove", "certify", "check"]);
 }

@@ -25,7 +25,7 @@ use crate::limits::Signals;
 use crate::live::{has_ladder, marked, needs_loops};
 use crate::options::{CheckError, Options, Values};
 use crate::requirement::Reason;
-use crate::scope::{Scope, depths};
+use crate::scope::{Scope, depths, ranges};
 use crate::work::{Meter, Metered, PER_SECOND};
 use heardof_core::Datum;
 use heardof_core::ir::{SpecKind, schedule};
@@ -367,7 +367,7 @@ impl Search<'_, '_> {
         let mut horizon = if self.system.is_closed() { usize::MAX } else { SETTLED_PHASES[0] };
         loop {
             region.extend(&mut self.system, horizon)?;
-            let lasso = match region.fair_loop() {
+            let lasso = match region.fair_loop(&self.system) {
                 None if region.is_cut() => growth::repeating(&mut self.system, &region, goal)?,
                 exact => exact,
             };
@@ -474,15 +474,17 @@ fn record(batch: Batch<'_>, sweep: &mut Sweep, all: &[Findings], goal: usize) {
     let holds = sweep.rows.iter().all(|row| row.coverage.reason(goal).is_none());
     if holds && scopes.iter().any(|scope| scope.phases.is_some()) {
         sweep.notes.push(format!(
-            "the states do not close, so `{name}` holds within bounds: no fair loop begins after up \
-             to {}; runs that go on without it were followed for at least {} more phases",
+            "`{name}` holds within bounds: the runs that settle within {} have no fair loop; those \
+             that go on without it were followed for at least {} more phases",
             depths(&scopes).replace("all rounds", "any number of phases"),
             SETTLED_PHASES[0]
         ));
     }
-    let notes = left_out.iter().map(|n| {
-        format!("`{name}` is NOT CHECKED with n = {n}, because it takes long; raise --time-limit")
-    });
-    sweep.notes.extend(notes.filter(|_| holds));
+    if holds && !left_out.is_empty() {
+        let sizes = ranges(left_out.iter().map(|n| *n as i128)).join(", ");
+        sweep.notes.push(format!(
+            "`{name}` is NOT CHECKED with n = {sizes}, because it takes long; raise --time-limit"
+        ));
+    }
     sweep.goal_scopes.insert(name.clone(), scopes);
 }

@@ -439,7 +439,9 @@ fn safety_beyond(schedule: &Schedule<'_>, verdict: &Assessment<Report>) -> Vec<S
     };
 
     let mut beyond: Vec<Scope> = vec![];
-    let narrower = schedule.tracks.iter().filter(|track| !track.is_full());
+    // The search for fair loops may have covered less than the full tracks.
+    let is_reduced = verdict.requirements.iter().any(|it| it.scope.is_some());
+    let narrower = schedule.tracks.iter().filter(|track| !track.is_full() || is_reduced);
     for track in narrower.filter(|_| verdict.report.violations.is_empty()) {
         let Some(best) = &track.best else { continue };
         let mut rows = best.rows.clone();

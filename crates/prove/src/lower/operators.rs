@@ -57,7 +57,10 @@ impl<'a> Eval<'_, 'a> {
         let (a, b) = (self.eval(a)?, self.eval(b)?);
         let compared = compare(self.terms(), &a, &b);
         let compared = self.fit(at, compared)?;
-        let compared = self.of_each_heard(compared)?;
+        let compared = match self.of_everybody(compared)? {
+            Some(membership) => membership,
+            None => self.of_each_heard(compared)?,
+        };
         Ok(self.here(compared))
     }
 

@@ -23,9 +23,11 @@ use crate::injected_bug::{Bug, injected};
 use crate::keys;
 use crate::name::Topic;
 use crate::origin::Origin;
-use crate::ranking::{Actor, Event, GOAL_PROCESS, PHASES_PER_EVENT, Ranking, has_rank};
+use crate::ranking::{
+    Actor, Event, GOAL_PROCESS, PHASES_PER_EVENT, Ranking, demands_more, has_rank,
+};
 use crate::requirement::Subject;
-use crate::term::{Fun, Role, Sort, Term, Terms};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::Sort as Data;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{EVENTUALLY_ALWAYS, Pos, Speaks};
@@ -140,11 +142,19 @@ impl Assembly<'_> {
         let [start, end] = [first, first + length].map(|step| self.world.before_round(0, step));
         let stages = Vec::from_iter(self.stages().into_iter().flat_map(|stage| self.at_end(stage)));
 
+        // The phase starts with all stages, so it passes the waypoints of those that it is good for.
+        let mut climbed = self.stages();
+        climbed.retain(|&stage| {
+            events.contains(&Event::Good { stage }) || !demands_more(&self.algorithm.source, stage)
+        });
+
         for k in 0..length {
             let (step, place) = (first + k, self.world.before_round(k, first + k));
             self.assume_specs(draft, Origin::Invariant, &self.invariants(k), place);
             self.assume_signatures(draft, step);
             if k > 0 {
+                let waypoints = climbed.iter().flat_map(|stage| self.waypoints(*stage, k));
+                self.assume_specs(draft, Origin::Progress, &Vec::from_iter(waypoints), place);
                 self.mention_places(draft, ranking, place)?;
             }
             self.assume_round(draft, k, step, &self.good(EVENTUALLY_ALWAYS, k))?;
@@ -168,7 +178,37 @@ impl Assembly<'_> {
         }
         let reaches_goal = self.world.terms.or(goals);
         let (before, after) = (self.rank(ranking, start)?, self.rank(ranking, end)?);
+        self.compare_counts(ranking, (start, &before), (end, &after));
         Ok(Phase { reaches_goal, before, after })
+    }
+
+    /// Adds a law for each component that counts processes: a subset is no larger, and it has the
+    /// same size only if it is the whole. Most such ranks then need no other counting.
+    fn compare_counts(&mut self, ranking: &Ranking, old: (Place, &Value), new: (Place, &Value)) {
+        // The second condition has the laws of its first phase already.
+        let sets =
+            [old, new].map(|(it, _)| self.world.ranks.counted.remove(&(ranking.rank, it.copy)));
+        let [Some(old_sets), Some(new_sets)] = sets else { return };
+
+        let terms = &mut self.world.terms;
+        let sizes = components(old.1).into_iter().zip(components(new.1));
+        for (sets, sizes) in old_sets.into_iter().zip(new_sets).zip(sizes) {
+            let ((Some(a), Some(b)), (Value::Scalar(of_a), Value::Scalar(of_b))) = (sets, sizes)
+            else {
+                continue;
+            };
+
+            let (shrinks, stays) = (terms.subset(b, a), terms.subset(a, b));
+            let (is_no_larger, is_equal) = (terms.le(*of_b, *of_a), terms.eq(*of_b, *of_a));
+            let is_whole = terms.implies(is_equal, stays);
+            let consequences = terms.and([is_no_larger, is_whole]);
+            let law = terms.implies(shrinks, consequences);
+            let law = terms.renamed(law);
+
+            let (label, formula) = (Origin::Axiom("subsets").to_string(), eliminate(terms, law));
+            let fact = |about| Fact { about, label: label.clone(), formula };
+            self.world.facts.extend(terms.occurring(&[*of_b]).into_iter().map(fact));
+        }
     }
 
     /// Defines the rank between two rounds if it searches a collection. The engine then has a term
@@ -329,6 +369,8 @@ impl Assembly<'_> {
         let label = Origin::Axiom(&ranking.symbol).to_string();
         let fact = |about| Fact { about, label: label.clone(), formula };
         self.world.facts.extend(terms.occurring(&leaves).into_iter().map(fact));
+        let counted = components(&value).into_iter().map(|it| counted_set(terms, it)).collect();
+        self.world.ranks.counted.insert(key, counted);
         self.world.ranks.values.insert(key, (symbols, formula));
         Ok(formula)
     }
@@ -381,6 +423,13 @@ fn components(rank: &Value) -> Vec<&Value> {
         Value::Tuple(items) => items.iter().flat_map(components).collect(),
         _ => vec![rank],
     }
+}
+
+/// The set of processes whose size `component` is.
+fn counted_set(terms: &Terms, component: &Value) -> Option<Term> {
+    let Value::Scalar(size) = component else { return None };
+    let TermNode::Card(set) = *terms.node(*size) else { return None };
+    (terms.sort(set) == Sort::ProcessSet).then_some(set)
 }
 
 /// The processes in a rank, in the order of [`crate::ranking::processes`], each after the formula

@@ -17,6 +17,7 @@ use super::value::{Mailbox, Value};
 use super::world::{Fact, Lowered, Place};
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
+use crate::ranking::has_rank;
 use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
 use heardof_core::ir::{Pos, Speaks};
@@ -460,6 +461,37 @@ impl<'a> Eval<'_, 'a> {
             let otherwise = terms.and([nobody, of_n]);
             Ok(terms.or([some, otherwise]))
         }
+    }
+    /// "A set of processes has n members", without a count. A condition of a rank spans several
+    /// rounds, and takes twenty times as long if it has to count in each. Other algorithms keep the
+    /// count, because stored certificates contain it.
+    pub(super) fn of_everybody(&mut self, comparison: Term) -> Lowered<Option<Term>> {
+        if !has_rank(&self.world.algorithm.source) {
+            return Ok(None);
+        }
+
+        let n = self.terms().n();
+        let size = match *self.world.terms.node(comparison) {
+            TermNode::Eq(a, size) | TermNode::Le(a, size) if a == n => size,
+            TermNode::Eq(size, b) if b == n => size,
+            _ => return Ok(None),
+        };
+
+        let variable = self.terms().variable("q", Sort::Process);
+        let q = self.terms().var(variable);
+        let is_member = match *self.world.terms.node(size) {
+            TermNode::Card(set) if self.world.terms.sort(set) == Sort::ProcessSet => {
+                self.terms().member(q, set)
+            }
+            TermNode::App(symbol, _)
+                if let Some((step, (_, place))) =
+                    self.world.least.iter().find(|(_, (least, _))| *least == symbol) =>
+            {
+                self.heard_by_all(Hearing { step: *step, place: *place }, q)?
+            }
+            _ => return Ok(None),
+        };
+        Ok(Some(self.terms().forall(&[variable], is_member)))
     }
     /// A comparison with the size of the smallest heard-of set says something of each of them, or
     /// of some.

@@ -100,6 +100,8 @@ pub(super) struct RankSymbols {
     pub(super) process: Option<Fun>,
     /// By the index of a rank and the copy of the state, each with its definition.
     pub(super) values: BTreeMap<(usize, usize), (Symbols, Term)>,
+    /// By the same key: for each component of the rank, the set whose size it is.
+    pub(super) counted: BTreeMap<(usize, usize), Vec<Option<Term>>>,
     /// How many phases or rounds the formulas leave out before the phase of an event, by its number
     /// and the unit.
     pub(super) skipped: BTreeMap<(usize, &'static str), Fun>,

@@ -16,8 +16,8 @@ use crate::lower::sums::is_about_sums;
 use crate::name::Topic;
 use crate::origin::Origin;
 use crate::pieces;
-use crate::portfolio::{self, Attempt, Manner, Profile};
-use crate::slice::{claims, counts_values, keeps_a_claim};
+use crate::portfolio::{self, Attempt, Manner, Profile, Support};
+use crate::slice::{claims, counts, counts_values, keeps_a_claim};
 use crate::solve::{Refutation, quantified};
 use crate::solver::{Solver, SolverError};
 use crate::term::{Role, Sort, Term, Terms};
@@ -217,6 +217,10 @@ impl Formulas {
             has_summary: assumptions.iter().any(|h| matches!(h.origin(), Origin::Iterations(_))),
             has_channels: keyed && has_channels(&terms, &assumptions),
             is_lemma: matches!(condition.topic(), Some(Topic::Lemma { .. })),
+            is_of_rank: matches!(
+                condition.topic(),
+                Some(Topic::NeverRises { .. } | Topic::Falls { .. })
+            ),
             has_lemmas: assumptions.iter().any(|h| matches!(h.origin(), Origin::Lemma(_))),
             has_steps: !condition.steps.is_empty(),
             has_index_laws: condition.hypotheses.iter().any(|h| h.origin() == INDEX_LAW),
@@ -307,13 +311,17 @@ impl Run<'_> {
                     None => Ok(Err(Failure::NoTightSize)),
                 }
             }
-            Attempt::Quantified if self.context.evidence == Evidence::Certificate => {
+            Attempt::Quantified | Attempt::RankQuantified
+                if self.context.evidence == Evidence::Certificate =>
+            {
                 Ok(Err(Failure::Obstacle("quantifier reasoning has no certificate".into())))
             }
-            Attempt::Quantified => {
-                self.solvers[0].reset(&solver_options(seed, budget));
-                Ok(by_quantifiers(terms, &formulas_of(assumptions), &mut self.solvers[0])?
-                    .map(Verdict::Proved))
+            Attempt::Quantified => self.quantified(assumptions, seed, budget),
+            Attempt::RankQuantified => {
+                self.quantified(&Support::Uncounted.of(terms, pieces), seed, budget)
+            }
+            Attempt::Rank(support, manner) => {
+                self.ground(&support.of(terms, pieces), manner, seed, budget)
             }
             Attempt::Ground(slice, manner) => {
                 let refuted = assumptions.last().expect("the negated goal is there");
@@ -380,6 +388,12 @@ impl Run<'_> {
                 is_unrolled: true,
             }),
         })
+    }
+
+    fn quantified(&mut self, assumptions: &[Hypothesis], seed: u32, budget: Duration) -> Attempted {
+        let (terms, solver) = (&self.formulas.terms, &mut self.solvers[0]);
+        solver.reset(&solver_options(seed, budget));
+        Ok(by_quantifiers(terms, &formulas_of(assumptions), solver)?.map(Verdict::Proved))
     }
 
     /// A run of the engine, unless it would repeat one that has failed.
@@ -523,12 +537,6 @@ pub(super) fn has_channels(terms: &Terms, assumptions: &[Hypothesis]) -> bool {
         let symbol = terms.symbol(fun);
         symbol.role == Role::State && matches!(symbol.arguments[..], [_, Sort::Process, _, ..])
     })
-}
-
-/// Whether a cardinality or n occurs.
-fn counts(terms: &Terms, formula: Term) -> bool {
-    let n = terms.find("n");
-    terms.facts(formula).counts || terms.occurring(&[formula]).iter().any(|&fun| Some(fun) == n)
 }
 
 fn by_instances(

@@ -113,7 +113,7 @@ impl<'g> Region<'g> {
     }
 
     /// The fair loop through the first node that has one.
-    pub(super) fn fair_loop(&self) -> Option<Lasso> {
+    pub(super) fn fair_loop(&self, system: &System<'_>) -> Option<Lasso> {
         let mut inside = vec![0u64; self.nodes.len()];
         for from in 0..self.nodes.len() {
             self.inner_edges(from).for_each(|(_, events)| inside[self.component[from]] |= events);
@@ -123,7 +123,10 @@ impl<'g> Region<'g> {
         let first = (0..self.nodes.len()).find(is_fair)?;
 
         let (mut at, mut lap) = (first, vec![]);
-        for event in 0..self.events {
+        // What every phase satisfies needs no phase of its own.
+        let is_needed = |event: &usize| !system.events[*event].is_certain();
+        let needed = Vec::from_iter((0..self.events).filter(is_needed));
+        for event in if needed.is_empty() { vec![0] } else { needed } {
             let kind = Kind::Event(event);
             // Returning early keeps the loop short.
             let happens = |(_, events): &(usize, u64)| events >> event & 1 == 1;
@@ -316,7 +319,7 @@ pub(super) fn has_fair_run(system: &mut System<'_>) -> Result<bool, Halt> {
     } else if system.is_closed() {
         let mut all = Region::new(system, None)?;
         all.extend(system, usize::MAX)?;
-        return Ok(all.fair_loop().is_some());
+        return Ok(all.fair_loop(system).is_some());
     }
 
     let mut states = system.reached().to_vec();

@@ -97,7 +97,10 @@ impl Walk<'_, '_> {
     }
 
     fn rounds(&mut self, kind: Kind, states: &[State]) -> Result<(), Halt> {
-        let is_good = matches!(kind, Kind::Event(k) if self.system.events[k].is_good_phase);
+        let events = self.system.events.iter().enumerate();
+        let is_good = events
+            .filter(|(_, event)| event.is_good_phase)
+            .any(|(k, event)| kind == Kind::Event(k) || kind != Kind::Any && event.is_certain());
         for state in states {
             let target = self.system.states.row(*state).to_vec();
             let concrete = self.system.with_rule(kind, self.at, |stepper, row, firsts, rule| {

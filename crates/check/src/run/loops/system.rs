@@ -49,6 +49,13 @@ pub(super) struct Event {
     rounds: Vec<Demand>,
 }
 
+impl Event {
+    /// Whether it happens in every settled phase.
+    pub(super) fn is_certain(&self) -> bool {
+        self.rounds.iter().all(|demand| matches!(demand, Demand::Nothing))
+    }
+}
+
 enum Demand {
     Nothing,
     Rule(Box<Numbered>),
