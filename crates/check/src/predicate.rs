@@ -3,12 +3,15 @@
 //!
 //! Worked example: `ho.uniform() && 3 * ho.min_len() > 2 * ho.n()` is the flag [`Rule::uniform`]
 //! and the condition `3 * ho.of(p).len() > 2 * ho.n()` on each process.
-//! `ho.forall_pairs(|p, q| ..)` relates two processes ([`Rule::two`]). What has another shape is
-//! evaluated on complete assignments ([`Rule::whole`]), which is only possible for small n.
+//! `ho.forall_pairs(|p, q| ..)` relates two processes ([`Rule::two`]), if it reads the heard-of sets
+//! of both. What has another shape is evaluated on complete assignments ([`Rule::whole`]), which is
+//! only possible for small n.
+
+mod universal;
 
 use crate::hash::members;
-use crate::inline::{conjuncts, fresh, inlined, quantified};
-use crate::partial::may_panic;
+use crate::inline::{conjuncts, fresh, inlined};
+use crate::partial::{may_overflow, may_panic};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::adversary::is_calm;
 use heardof_core::ir::{Op, Speaks, SpecKind};
@@ -16,10 +19,14 @@ use heardof_core::machine::{Interpreted, Stuck, Subject};
 use heardof_core::program::Fragment;
 use heardof_core::system::SystemData;
 use heardof_core::typed::{
-    Builtin, Effects, Expr, HeardOfOp, Node, Owner, SetOp, Spec, Ty, Typed, Variable,
+    Builtin, Effects, Expr, HeardOfOp, Node, Owner, Pattern, SetOp, Spec, Ty, Typed, Variable,
 };
 use heardof_core::{Pid, Program, Set};
 use std::rc::Rc;
+use universal::Condition;
+
+/// The most variables of one predicate that are replaced by their terms. Each may double its size.
+const MAX_ALIASES: usize = 8;
 
 /// Which late messages and restarts a round may have.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
@@ -191,6 +198,7 @@ impl Rule {
             };
             rule.coins |= body.effects().contains(Effects::COIN);
             rule.written.push(make(&[], &body, false));
+            let body = without_aliases(body);
             for (k, part) in independent_conjuncts(program.typed(), &body).into_iter().enumerate() {
                 rule.add(program.typed(), part, &|vars, body| make(vars, body, k > 0));
             }
@@ -210,26 +218,25 @@ impl Rule {
     }
 
     fn add(&mut self, typed: &Typed, part: &Expr, make: &dyn Fn(&[Variable], &Expr) -> Part) {
-        let local = |op| {
-            quantified(&on_variable(part, op)?[1]).filter(|(vars, body)| reads_only(body, vars))
-        };
-        if reads_only(part, &[]) {
+        if hearers(part).is_some_and(|hearers| hearers.is_empty()) {
             self.one.push(make(&[], part));
         } else if on_variable(part, HeardOfOp::Uniform).is_some() {
             self.uniform = true;
-        } else if let Some((vars, body)) = local(HeardOfOp::Forall) {
-            self.one.extend(
-                independent_conjuncts(typed, body)
-                    .into_iter()
-                    .map(|conjunct| make(&vars, conjunct)),
-            );
-        } else if let Some((vars, body)) = local(HeardOfOp::ForallPairs) {
-            self.two.push(make(&vars, body));
+        } else if let Some(conditions) = universal::conditions(typed, part) {
+            for condition in conditions {
+                match condition {
+                    Condition::Each(p, body) => self.one.push(make(&[p], &body)),
+                    Condition::Pairs(pair, body) => self.two.push(make(&pair, &body)),
+                    Condition::Named { body, process } => {
+                        self.at.push((make(&[], &body), make(&[], &process)))
+                    }
+                }
+            }
         } else if is_in_kernel(part) || bounds_min_len(part) {
             self.one.push(make(&[fresh(0)], &for_one_process(part, fresh(0))));
         } else if reads_kernel_only(part) {
             self.kernel.push(make(&[], part));
-        } else if let Some(process) = only_process(part) {
+        } else if let Some(process) = only_process(part).filter(|_| is_named_alone(typed, part)) {
             self.at.push((make(&[], part), make(&[], process)));
         } else {
             self.whole.push(make(&[], part));
@@ -428,6 +435,50 @@ fn hearer(e: &Expr) -> Option<&Expr> {
     }
 }
 
+/// The processes whose heard-of sets or coins `e` reads; `None` if it reads those of all, or if a
+/// helper may. A quantifier reads only which processes take part.
+fn hearers(e: &Expr) -> Option<Vec<&Expr>> {
+    let is_quantifier = |e: &Expr| matches!(e.node, Node::Builtin(op, _) if op.effects().contains(Effects::QUANTIFIES));
+    let mut hearers = vec![];
+    e.walk(&mut |e| hearers.extend((reads_choices(e) && !is_quantifier(e)).then(|| hearer(e))));
+    hearers.into_iter().collect()
+}
+
+/// `body` with the variables replaced that only abbreviate a term, as `let c = ho.coordinator();`
+/// does. Its conjuncts are then visible.
+fn without_aliases(body: Expr) -> Expr {
+    if body.effects().contains(Effects::ASSIGNS) {
+        return body;
+    }
+    // A term that may panic must be evaluated where it stands.
+    let is_plain = |e: &Expr| match &e.node {
+        Node::Var(_) | Node::Field(..) | Node::Nat(_) => true,
+        Node::Builtin(Builtin::HeardOf(_) | Builtin::Set(SetOp::Len), _) => true,
+        Node::Op(..) => !may_panic(e) && !may_overflow(e),
+        _ => false,
+    };
+
+    let mut budget = MAX_ALIASES;
+    body.rewritten(&mut |e| {
+        let Node::Block(statements) = &e.node else { return e };
+        let mut rest = statements.clone();
+        while let [first, _, ..] = rest.as_slice()
+            && let Node::Let(Pattern::Bind(alias), term) = first.node.clone()
+            && !term.any(&|e| !is_plain(e))
+            && budget > 0
+        {
+            budget -= 1;
+            let replace = &mut |e: Expr| if e.variable() == Some(&alias) { Expr::clone(&term) } else { e };
+            rest = rest.drain(1..).map(|statement| statement.rewritten(replace)).collect();
+        }
+
+        match rest.as_slice() {
+            [only] if e.ty == Ty::Bool => only.clone(),
+            _ => e,
+        }
+    })
+}
+
 /// Whether the heard-of sets and coins in `e` are only those of `vars`.
 fn reads_only(e: &Expr, vars: &[Variable]) -> bool {
     !e.any(&|e| {
@@ -503,12 +554,17 @@ fn for_one_process(part: &Expr, process: Variable) -> Expr {
     })
 }
 
+/// Whether `part` may become a condition on the process that it names. Such a condition is skipped if
+/// that process is Byzantine, which would also skip what a quantifier says of the others.
+fn is_named_alone(typed: &Typed, part: &Expr) -> bool {
+    typed.faults.is_none() || !part.any(&|e| reads_choices(e) && hearer(e).is_none())
+}
+
 /// The term t, if the only heard-of set or coin in `part` is that of t, and t has no other variable
 /// than the heard-of sets.
 fn only_process(part: &Expr) -> Option<&Expr> {
-    let mut hearers = vec![];
-    part.walk(&mut |e| hearers.extend(reads_choices(e).then(|| hearer(e))));
-    let first = (*hearers.first()?)?;
+    let hearers = hearers(part)?;
+    let first = *hearers.first()?;
     let is_closed =
         reads_only(first, &[]) && !first.any(&|e| e.variable().is_some() && e.ty != Ty::HeardOf);
     // A second variable for the heard-of sets may be bound inside `part`.
@@ -516,5 +572,5 @@ fn only_process(part: &Expr) -> Option<&Expr> {
         matches!(&e.node, Node::Let(..) | Node::LetCond(..) | Node::Match(..))
             && e.children()[0].ty == Ty::HeardOf
     });
-    (is_closed && is_direct && hearers.iter().all(|hearer| *hearer == Some(first))).then_some(first)
+    (is_closed && is_direct && hearers.iter().all(|hearer| *hearer == first)).then_some(first)
 }
