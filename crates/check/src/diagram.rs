@@ -3,7 +3,8 @@
 //!
 //! * `set`: the diagrams; `image`: the successors or predecessors of a set; `moves`: the outcomes of
 //!   single processes, which come from the stepper
-//! * `lens`: the local states that a formula cannot tell apart; `claims`: formulas on a set
+//! * `lens`: the local states that a formula cannot tell apart; `claims`: formulas on a set;
+//!   `steps`: formulas on its steps
 //! * `layers`: the search; `effort`: its work
 //!
 //! This module decides between that search and the one that stores [a row](crate::explore) for each
@@ -20,6 +21,7 @@ mod layers;
 mod lens;
 mod moves;
 mod set;
+mod steps;
 
 pub(crate) use layers::states_by_layer;
 
@@ -63,7 +65,8 @@ pub(crate) fn is_eligible(stepper: &Stepper<'_>, judge: &Judge<'_>, rules: &[Num
         && !set.facts.uses_kernel
         && stepper.clients.is_none()
         && rules.iter().all(is_of_single_processes)
-        && (0..stepper.rounds).all(has_local_steps)
+        // The limits of the adversary apply to whole successors, which an image of classes lacks.
+        && (!stepper.has_limits() || (0..stepper.rounds).all(has_local_steps))
         && examples.all(|(_, example)| example.speaks == Speaks::State)
 }
 

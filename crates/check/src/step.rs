@@ -36,6 +36,7 @@ mod tailored;
 
 pub(crate) use clients::{Clients, has_failed};
 pub(crate) use draw::{Draw, Draws};
+pub(crate) use late::has_limits;
 pub(crate) use observer::{Observer, Rows, Systems};
 pub(crate) use outcomes::{Choice, STUCK, distinct, going_on};
 pub(crate) use seats::{Next, Outcomes, Seats, Summary};

@@ -9,9 +9,9 @@ use std::path::Path;
 
 const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 
-/// A property that holds, and that keeps an algorithm from the diagrams.
+/// A question that the first step answers, and that keeps an algorithm from the diagrams.
 pub const NEEDS_ROWS: &str =
-    "#[property] pub fn any(old: &System<Self>, new: &System<Self>) -> bool {
+    "#[sometimes] pub fn any(old: &System<Self>, new: &System<Self>) -> bool {
     new.exists(|i| !old[i].done || new[i].done) }";
 
 /// Each process counts the rounds in which it hears all, up to three.
@@ -54,13 +54,16 @@ fn each_kind_of_claim_gets_a_shortest_run() {
             let most = s.n() - 1; s.count(|i| s[i].count == 3) <= most }",
         "#[property] pub fn stays(old: &System<Self>, new: &System<Self>) -> bool {
             new.forall(|i| old[i].count == new[i].count) }",
+        "#[property] pub fn one_stays(old: &System<Self>, new: &System<Self>) -> bool {
+            new.exists(|i| old[i].count == new[i].count || old[i].count < 3) &&
+            new.exists(|i| old[i].count == new[i].count || old[i].count < 1) }",
         "#[sometimes] pub fn two(s: &System<Self>) -> bool { s.forall(|i| s[i].count == 2) }",
         NEVER,
     ];
     let result = checked(Sketch { specs, ..COUNTING });
 
     assert!(has_diagrams(&result));
-    assert_eq!(lengths(&result), [("stays", 1), ("pairs", 2), ("few", 3)]);
+    assert_eq!(lengths(&result), [("stays", 1), ("one_stays", 2), ("pairs", 2), ("few", 3)]);
     let witnesses = result.requirements.iter().flat_map(|it| &it.witness);
     assert_eq!(Vec::from_iter(witnesses.map(|run| run.rounds.len())), [2]);
 }

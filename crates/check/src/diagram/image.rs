@@ -9,10 +9,11 @@
 
 use super::effort::{self, Stop};
 use super::moves::{List, Moves, Tools};
-use super::set::{Builder, Diagram, END, Edge, Node};
+use super::set::{Builder, Diagram, END, Edge, NOTHING, Node};
 use crate::hash::FastMap;
 use crate::injected_bug::{Bug, injected};
 use crate::options::MAX_N;
+use crate::step::{Stepper, distinct};
 use std::ops::Range;
 
 /// The successors of `set`. Their words are those of [`Moves::outcomes`].
@@ -31,15 +32,31 @@ pub(crate) fn predecessor(
     set: &Diagram,
     target: &[u32],
 ) -> Result<Vec<u32>, Stop> {
-    let all = Image::of(tools, moves, set, Some(target))?;
+    let all = labelled(tools, moves, set, &mut |_, p, [old, new]| (new == target[p]).then_some(old))?;
     all.find(&|_, _| true).ok_or(Stop::NeedsRows)
 }
 
-struct Image<'a, 'r> {
+/// The word that stands for the step of a process, given its words before and after that step; `None`:
+/// steps of the system that contain it are left out.
+type Label<'a> = &'a mut dyn FnMut(&mut Stepper<'_>, usize, [u32; 2]) -> Option<u32>;
+
+/// The steps from `set`, as rows of labels.
+pub(crate) fn labelled(
+    tools: &mut Tools<'_, '_, '_>,
+    moves: &mut Moves<'_>,
+    set: &Diagram,
+    label: Label<'_>,
+) -> Result<Diagram, Stop> {
+    Image::of(tools, moves, set, Some(label))
+}
+
+struct Image<'a, 'r, 'l> {
     moves: &'a mut Moves<'r>,
     set: &'a Diagram,
-    /// With it, a state that has this successor stands in the place of its successors.
-    target: Option<&'a [u32]>,
+    /// Without it, the label of a step is the word after it.
+    label: Option<Label<'l>>,
+    /// By process, word and outcomes: their labels.
+    labels: FastMap<[u32; 3], List>,
     builder: Builder,
     /// By node and cut from above: a range of `results`.
     known: FastMap<(Node, List), Range<u32>>,
@@ -51,23 +68,23 @@ struct Image<'a, 'r> {
     upward: FastMap<[List; 2], (List, List)>,
 }
 
-impl<'a, 'r> Image<'a, 'r> {
+impl<'a, 'r, 'l> Image<'a, 'r, 'l> {
     fn of(
         tools: &mut Tools<'_, '_, '_>,
         moves: &'a mut Moves<'r>,
         set: &'a Diagram,
-        target: Option<&'a [u32]>,
+        label: Option<Label<'l>>,
     ) -> Result<Diagram, Stop> {
         let none = moves.lists.number(&[]);
         let no_messages = moves.lists.number(&vec![none; tools.stepper.set.n]);
-        let (builder, known, appended, upward) = Default::default();
+        let (labels, builder, known, appended, upward) = Default::default();
         let results = vec![(no_messages, END)];
-        let mut image = Image { moves, set, target, builder, known, results, appended, upward };
+        let mut image = Image { moves, set, label, labels, builder, known, results, appended, upward };
 
         // Nothing goes up from the first process, so it has one result.
         let range = image.below(tools, 0, set.root(), no_messages)?;
         let result = image.results[range.start as usize..range.end as usize].first();
-        let &(_, root) = result.ok_or(Stop::NeedsRows)?;
+        let root = result.map_or(NOTHING, |(_, root)| *root);
         Ok(image.builder.finish(root))
     }
 
@@ -102,7 +119,7 @@ impl<'a, 'r> Image<'a, 'r> {
                     let (up, rest) = self.results[k as usize];
                     let (passed, from_below) = self.pass_up(p, up, messages);
                     let outcomes = self.moves.outcomes(tools, way, [from_above, from_below])?;
-                    let words = self.words(p, edge.word(), outcomes);
+                    let words = self.words(tools.stepper, p, edge.word(), outcomes);
                     found.extend(words.map(|words| (passed, Edge::new(words, rest))));
                 }
             }
@@ -115,10 +132,21 @@ impl<'a, 'r> Image<'a, 'r> {
 
     /// The words that `p` has in the result, if it has these outcomes in the state `word`.
     #[inline]
-    fn words(&mut self, p: usize, word: u32, outcomes: List) -> Option<List> {
-        let Some(target) = self.target else { return Some(outcomes) };
+    fn words(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        p: usize,
+        word: u32,
+        outcomes: List,
+    ) -> Option<List> {
+        let Some(label) = &mut self.label else { return Some(outcomes) };
         let lists = &mut self.moves.lists;
-        lists.get(outcomes).contains(&target[p]).then(|| lists.number(&[word]))
+        let labels = *self.labels.entry([p as u32, word, outcomes]).or_insert_with(|| {
+            let steps = lists.get(outcomes).iter();
+            let labels = steps.filter_map(|new| label(stepper, p, [word, *new])).collect();
+            lists.number(&distinct(labels))
+        });
+        Some(labels).filter(|labels| !lists.get(*labels).is_empty())
     }
 
     /// Makes a node for each cut that goes up.

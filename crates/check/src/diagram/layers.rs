@@ -8,6 +8,7 @@ use super::effort::{self, Effort, Stop};
 use super::image::{predecessor, successors};
 use super::moves::{Moves, Tools, VIOLATES};
 use super::set::{Diagram, Keep};
+use super::steps;
 use crate::explore::{Broken, Explored, Found, Halt, Reach, Summary};
 use crate::joint::{Numbered, Trouble};
 use crate::judge::Judge;
@@ -243,6 +244,8 @@ impl<'a> Layers<'a> {
         let k = round % tools.stepper.rounds;
         let due = tools.judge.step_properties(k, !self.task.reach.goals_only);
         self.examined.extend(&due);
+        let (due, relating): (Vec<_>, Vec<_>) =
+            due.into_iter().partition(|spec| tools.judge.steps(vec![*spec]).are_local);
 
         // A mark does not say which property fails, so each finding needs another image.
         while !self.is_cut_short() {
@@ -263,6 +266,7 @@ impl<'a> Layers<'a> {
             let whole = all.map(&|_, word| (word != STUCK).then_some(word), &mut tools.effort)?;
             let next = self.claims.admitted(tools, whole, tools.stepper.next_round(round))?;
             let Some(target) = with_word(&next, &|word| word & VIOLATES != 0) else {
+                self.judge_steps(tools, &mut moves, relating)?;
                 self.sample_events(tools, &moves);
                 return Ok(Some(next).filter(|_| !self.is_cut_short()));
             };
@@ -273,6 +277,30 @@ impl<'a> Layers<'a> {
             self.record_step(tools, &open, tools.row(&words, round), new)?;
         }
         Ok(None)
+    }
+
+    /// Looks for violations of `specs`, which relate the steps of several processes.
+    fn judge_steps(
+        &mut self,
+        tools: &mut Tools<'_, '_, '_>,
+        moves: &mut Moves<'_>,
+        specs: Vec<usize>,
+    ) -> Result<(), Stop> {
+        let Tools { stepper, judge, .. } = tools;
+        let k = self.last().round % stepper.rounds;
+        let before = (k + stepper.rounds - 1) % stepper.rounds;
+        let mut judged = judge.step_properties(before, !self.task.reach.goals_only);
+        judged.retain(|_| self.layers.len() > 1);
+
+        for spec in judge.steps_after(stepper, k, &judge.steps(judged), &judge.steps(specs)).specs {
+            if !self.has_found(&Sought::Violation(Broken::Spec(spec)))
+                && !self.is_cut_short()
+                && let Some([old, new]) = steps::violation(tools, moves, self.last(), spec)?
+            {
+                self.record_step(tools, &[spec], old, new)?;
+            }
+        }
+        Ok(())
     }
 
     /// Records a row of the last layer in which a step is stuck, if the stepper confirms that. It

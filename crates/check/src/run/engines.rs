@@ -13,9 +13,10 @@ use crate::limits::Signals;
 use crate::options::{CheckError, Options};
 use crate::predicate::Rule;
 use crate::requirement::Assessment;
-use crate::step::{Stepper, distinct};
+use crate::step::{Stepper, distinct, has_limits};
 use crate::text::{Engine, Facts};
 use heardof_core::Datum;
+use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
 
@@ -36,13 +37,14 @@ pub fn without_claims_for_rows(machine: &Interpreted) -> Algorithm {
     let mut algorithm = machine.algorithm().clone();
     let Ok(program) = machine.program() else { return algorithm };
     let judge = Judge::new(machine);
+    let is_limited = Extension::of(&algorithm).is_some_and(|it| has_limits(&it));
 
     for (k, spec) in algorithm.specs.iter_mut().enumerate() {
         let rule = || Rule::of(program, std::iter::once(&program.typed().specs[k]));
         let needs_rows = match spec.kind {
             SpecKind::Safety => rule().is_ok_and(|rule| !rule.is_local() || rule.reads_state),
             SpecKind::Sometimes => false,
-            _ => spec.speaks == Speaks::Step && !judge.steps(vec![k]).are_local,
+            _ => is_limited && spec.speaks == Speaks::Step && !judge.steps(vec![k]).are_local,
         };
         if needs_rows {
             spec.kind = SpecKind::Helper;

@@ -9,11 +9,17 @@ use super::{Draw, Situation, Stepper, StuckAt};
 use crate::fault::Heard;
 use crate::predicate::Disturbance;
 use crate::work;
+use heardof_core::ir::adversary::Extension;
 use heardof_core::machine::Subject;
 use heardof_core::{Datum, Pid};
 
 /// The rows whose verdict on the limits is remembered. When there are more, all are forgotten.
 const MAX_LIMITED_ROWS: usize = 1 << 18;
+
+/// Whether the number of late messages or restarts is limited.
+pub(crate) fn has_limits(extension: &Extension) -> bool {
+    extension.max_late().is_some() || !extension.limits().is_empty()
+}
 
 impl Stepper<'_> {
     /// The messages that the senders in `mask` send to `p` now.
@@ -81,9 +87,7 @@ impl Stepper<'_> {
     /// Whether [`Stepper::admits`] can be false.
     #[inline]
     pub(crate) fn has_limits(&self) -> bool {
-        self.situations.adversary.as_ref().is_some_and(|Adversary { extension, .. }| {
-            extension.max_late().is_some() || !extension.limits().is_empty()
-        })
+        self.situations.adversary.as_ref().is_some_and(|it| has_limits(&it.extension))
     }
 
     /// How many more late messages the run to `row` may have, and whether a process has just
