@@ -5,7 +5,7 @@
 //!   single processes, which come from the stepper
 //! * `lens`: the local states that a formula cannot tell apart; `claims`: formulas on a set;
 //!   `steps`: formulas on its steps
-//! * `layers`: the search; `effort`: its work
+//! * `layers`: the search; `ranks`: its reduction of stored phases; `effort`: its work
 //!
 //! This module decides between that search and the one that stores [a row](crate::explore) for each
 //! state. The rows begin, and the diagrams take over while they need much less work for the same
@@ -20,6 +20,7 @@ mod image;
 mod layers;
 mod lens;
 mod moves;
+mod ranks;
 mod set;
 mod steps;
 
@@ -36,9 +37,14 @@ use effort::Stop;
 use heardof_core::Datum;
 use heardof_core::ir::Speaks;
 use layers::{Layers, Task};
+use ranks::Ranks;
 
 /// The work of the rows before the diagrams begin. Small systems need no diagrams.
 const HEAD_START: u64 = PER_SECOND / 25;
+
+/// With so many phases the rows get no head start if the diagrams store ranks. Only these can find that
+/// further phases add nothing.
+const MANY_PHASES: usize = 6;
 
 /// The diagrams go on while they need less than the estimated work of the rows divided by this.
 const ADVANTAGE: u64 = 2;
@@ -81,7 +87,10 @@ pub(crate) fn explore(
     reach: Reach<'_>,
 ) -> Result<Option<Explored>, Halt> {
     let turn_at = match engine {
-        Engine::Faster if is_eligible(stepper, judge, rules) => Some(HEAD_START),
+        Engine::Faster if is_eligible(stepper, judge, rules) => {
+            let has_ranks = Ranks::new(stepper).is_some();
+            Some(if has_ranks && reach.rounds >= MANY_PHASES * stepper.rounds { 0 } else { HEAD_START })
+        }
         Engine::Diagrams if is_eligible(stepper, judge, rules) => Some(0),
         _ => None,
     };

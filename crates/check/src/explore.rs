@@ -54,6 +54,8 @@ pub(crate) struct Explored {
 pub(crate) struct Summary {
     /// Their number, without symmetry.
     pub states: u128,
+    /// The last layer has added no state, so no later round would.
+    pub is_closed: bool,
     /// Some of those whose steps were explored. They have no parents.
     pub sample: Explored,
     /// The processes whose restart may change more than ghost fields, as a mask. It is 0 without a

@@ -17,6 +17,16 @@ heardof_core::bugs! {
     UnionDropsNode "union-drops-node",
     /// The projection of a diagram ignores the fields that a formula compares between processes.
     ProjectionTooCoarse "projection-too-coarse",
+    /// Phases are stored by rank although an algorithm calculates with their numbers.
+    PhaseNumberIgnored "phase-number-ignored",
+    /// A stored phase that a constant names is replaced by its rank.
+    PhaseConstantRenamed "phase-constant-renamed",
+    /// Phases are stored by rank although a quantifier sees the phases between them.
+    PhaseGapsIgnored "phase-gaps-ignored",
+    /// A state of an earlier phase is dropped although a remainder of the phase differs.
+    PhasePeriodIgnored "phase-period-ignored",
+    /// States are compared up to a rotation although the algorithm tells processes apart.
+    RotatesNamedProcesses "rotates-named-processes",
     /// A termination is violated where one good phase is not enough.
     OneGoodPhase "one-good-phase",
 }

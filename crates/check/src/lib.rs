@@ -9,8 +9,8 @@
 //! * [`requirement`]: the result for each marked function; [`scope`]: the bounds of that result;
 //!   [`limits`]: time, memory and the size of enumerations
 //! * `domain`: the values that are tried; [`cuts`]: the domains that were not covered completely
-//! * `text`, `formula`, `atoms`, `predicate`, `quorums`: static analysis of symmetry, formulas,
-//!   predicates and thresholds
+//! * `text`, `formula`, `atoms`, `predicate`, `quorums`, `phase_order`: static analysis of
+//!   symmetry, formulas, predicates, thresholds and stored phases
 //! * `step`, `joint`: one round of the whole system, as a product of the distinct outcomes of its
 //!   processes
 //! * [`induction()`]: every state that satisfies the invariants, reachable or not, through one round
@@ -55,8 +55,10 @@ mod numbered;
 mod operations;
 pub mod options;
 mod partial;
+mod phase_order;
 mod predicate;
 mod quorums;
+mod remainders;
 pub mod requirement;
 mod roles;
 pub mod run;

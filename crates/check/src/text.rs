@@ -18,6 +18,7 @@ use crate::footprint::RoundDependence;
 use crate::injected_bug::{Bug, injected};
 use crate::inline::inlined;
 use crate::partial::{has_large_numbers, may_overflow, may_panic};
+use crate::phase_order::PhaseOrder;
 use crate::symmetry::stored::{self, holds_pid};
 use crate::symmetry::{Panics, broken_by, without_idioms};
 use heardof_core::coverage::Sizes;
@@ -116,6 +117,8 @@ pub struct Facts {
     pub(crate) reads_time: bool,
     pub(crate) constants: Arc<Constants>,
     pub(crate) widened: Widened,
+    /// With it, decision diagrams store phases by rank.
+    pub(crate) phase_order: Option<PhaseOrder>,
     /// For each round of the phase, if the types fit.
     pub(crate) dependences: Arc<[RoundDependence]>,
 }
@@ -214,6 +217,7 @@ impl Facts {
             .round_functions()
             .any(|f| f.effects().intersects(Effects::ROUND | Effects::PHASE));
         facts.dependences = RoundDependence::all(&typed).collect();
+        facts.phase_order = PhaseOrder::of(&typed);
         facts.constants = Arc::new(Constants::of(&typed));
         facts.tailors = a.faults.is_some()
             && a.rounds.iter().any(|round| facts.constants.can_vary(&round.message));
@@ -258,6 +262,7 @@ impl Facts {
             reads_time: false,
             constants: Arc::default(),
             widened: Widened::Nothing,
+            phase_order: None,
             dependences: Arc::default(),
         }
     }
@@ -295,6 +300,11 @@ impl Facts {
             self.forbid_renaming("stored process ids are not renamed");
         }
         self
+    }
+
+    /// Whether nothing but the coordinator tells processes with equal states apart.
+    pub(crate) fn has_anonymous_processes(&self) -> bool {
+        self.asymmetric.is_none() && !self.has_constant_ids() && !self.renaming.names_parameters
     }
 
     /// Whether a constant names a process.

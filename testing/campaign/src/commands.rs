@@ -1,4 +1,4 @@
-//! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `diagrams`, `compose`,
+//! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `diagrams`, `phases`, `compose`,
 //! `features`, `observe` and `ranks`: their loops and reports.
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -7,7 +7,7 @@ use heardof_campaign::composed::{Agreement, Composer, object_source, request_sou
 use heardof_campaign::features::{self, Case};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
 use heardof_campaign::{
-    Source, diagrams, observed, ordinary, ranked, reduce, reduced, renamed, shrink,
+    Source, diagrams, observed, ordinary, phases, ranked, reduce, reduced, renamed, shrink,
 };
 use heardof_prove::clock::Stopwatch;
 use std::collections::BTreeMap;
@@ -94,6 +94,14 @@ pub(crate) enum Command {
     Renaming {
         /// The number of algorithms.
         #[arg(long, default_value_t = 1000)]
+        cases: u64,
+        #[command(flatten)]
+        common: Common,
+    },
+    /// Check random algorithms that store phases, by rank and without reduction.
+    Phases {
+        /// The number of algorithms.
+        #[arg(long, default_value_t = 200)]
         cases: u64,
         #[command(flatten)]
         common: Common,
@@ -200,6 +208,7 @@ impl Command {
             Command::Ranks { cases, common } => ranks(Report::new(common), cases)?,
             Command::Reduction { cases, common } => reduction(Report::new(common), cases)?,
             Command::Diagrams { cases, common } => diagrams(Report::new(common), cases)?,
+            Command::Phases { cases, common } => phases(Report::new(common), cases)?,
             Command::Renaming { cases, common } => renaming(Report::new(common), cases)?,
         };
         report
@@ -497,6 +506,34 @@ fn diagrams(mut report: Report, cases: u64) -> Result<Report, Failure> {
                 if report.disagreement(&format!("seed {seed}"), "diagrams", &difference) {
                     report.show(&format!("diagrams_{seed}.rs"), &source)?;
                     println!("repeat: {COMMAND} diagrams --seed {seed} --cases 1\n");
+                }
+            }
+        }
+        report.progress(seed, cases);
+    }
+    Ok(report)
+}
+
+fn phases(mut report: Report, cases: u64) -> Result<Report, Failure> {
+    for seed in report.seeds(cases) {
+        let source = phases::source(seed);
+        let outcome = phases::compare(&source);
+        if report.options.print {
+            println!("// seed {seed}: {outcome:?}\n{source}");
+        }
+
+        match outcome {
+            Ok(compared) => {
+                report.count("algorithms with equal results", usize::from(compared.sizes > 0));
+                report.count("algorithms with fewer states by ranks", compared.is_reduced.into());
+                report.count("algorithms with a fixpoint for n > 1", compared.is_closed.into());
+                report.count("sizes with equal results", compared.sizes);
+                report.count("replayed runs through ranked states", compared.runs);
+            }
+            Err(difference) => {
+                if report.disagreement(&format!("seed {seed}"), "phases", &difference) {
+                    report.show(&format!("phases_{seed}.rs"), &source)?;
+                    println!("repeat: {COMMAND} phases --seed {seed} --cases 1\n");
                 }
             }
         }

@@ -149,7 +149,7 @@ fn compare_verdicts(machine: &Interpreted, options: &Options) -> Result<Option<u
 }
 
 /// Each function with its result, and the rounds of its counterexample or witness.
-fn results(assessment: &Assessment<Report>) -> Vec<(&str, Status, Option<usize>)> {
+pub(crate) fn results(assessment: &Assessment<Report>) -> Vec<(&str, Status, Option<usize>)> {
     let violations = &assessment.report.violations;
     Vec::from_iter(assessment.requirements.iter().map(|it| {
         let own = violations.iter().filter(|violation| violation.property == it.name);

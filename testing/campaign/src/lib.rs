@@ -19,7 +19,8 @@
 //! [`renamed`], compares the checker with and without the renaming of stored process ids. The
 //! seventh, [`features`], compares late messages, restarts and roles with explicit encodings. The
 //! eighth, [`observed`], compares checker and prover with a naive observer of calls and restarts.
-//! The ninth, [`ranked`], compares proofs by ranks with the checker, and that with a plain search.
+//! The ninth, [`ranked`], compares proofs by ranks with the checker, and that with a plain search. The
+//! tenth, [`phases`], compares the checker with and without the ranks of stored phases.
 //!
 //! Sources with collections, loops and methods come from a grammar ([`ordinary`]). The first, third
 //! and fourth campaign also use those.
@@ -44,6 +45,7 @@ pub mod observed;
 pub mod oracle;
 pub mod ordinary;
 mod panics;
+pub mod phases;
 mod places;
 pub mod ranked;
 pub mod reading;

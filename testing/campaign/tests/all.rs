@@ -5,6 +5,7 @@ mod diagrams;
 mod features;
 mod observed;
 mod ordinary;
+mod phases;
 mod ranks;
 mod reductions;
 mod reference;

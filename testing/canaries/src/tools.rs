@@ -9,7 +9,7 @@
 use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Fault, Judge};
 use heardof_campaign::reading::read;
-use heardof_campaign::{diagrams, features, ranked, renamed};
+use heardof_campaign::{diagrams, features, phases, ranked, renamed};
 use heardof_canaries::known::{KnownSeed, Subject};
 use heardof_canaries::wrong_axioms::WRONG_AXIOMS;
 use heardof_certify::injected_bug::SORTS_APART;
@@ -211,6 +211,8 @@ fn main() -> ExitCode {
 /// none is injected.
 fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, String> {
     use check::Bug::{ImageLosesMessage, OrderIgnored, ProjectionTooCoarse, UnionDropsNode};
+    use check::Bug::{PhaseConstantRenamed, PhaseGapsIgnored, PhaseNumberIgnored};
+    use check::Bug::{PhasePeriodIgnored, RotatesNamedProcesses};
     use prove::Bug::{EventsCoincide, OnlyFirstComponent, RankMayRise};
 
     injected.inject();
@@ -224,6 +226,13 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
         Injected::Check(ImageLosesMessage | UnionDropsNode | ProjectionTooCoarse) => {
             let compare = |seed| diagrams::compare_source(&diagrams::source(seed)).err();
             hunt_difference(first, most, "diagrams change a result", compare)
+        }
+        Injected::Check(
+            PhaseNumberIgnored | PhaseConstantRenamed | PhaseGapsIgnored | PhasePeriodIgnored
+            | RotatesNamedProcesses,
+        ) => {
+            let compare = |seed| phases::compare(&phases::source(seed)).err();
+            hunt_difference(first, most, "ranks of phases change a result", compare)
         }
         Injected::Prove(RankMayRise | EventsCoincide | OnlyFirstComponent) => {
             let compare = |seed| {

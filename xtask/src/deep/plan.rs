@@ -36,6 +36,7 @@ const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 24] = [
     ("rewrites", TOOLS, "rewrite --seed FIRST --cases COUNT", 200),
     ("reductions", TOOLS, "reduction --seed FIRST --cases COUNT", 200),
     ("stored ids", TOOLS, "renaming --seed FIRST --cases COUNT", 200),
+    ("stored phases", TOOLS, "phases --seed FIRST --cases COUNT", 200),
     ("decision diagrams", TOOLS, "diagrams --seed FIRST --cases COUNT", 200),
     ("compositions", TOOLS, "compose --seed FIRST --cases COUNT", 100),
     ("late messages, restarts, roles", TOOLS, "features --seed FIRST --cases COUNT", 150),

@@ -17,6 +17,9 @@ pub(crate) const NODE: u64 = 100;
 /// Judging one combination of classes, if its verdict is cached.
 pub(crate) const ROW: u64 = 150;
 
+/// Listing and renaming the phases in the state of one process.
+pub(crate) const RENAMING: u64 = 2_000;
+
 /// What counts as one successor in a [budget](crate::explore::Budget).
 pub(crate) const SUCCESSOR: u64 = 500;
 

@@ -7,6 +7,7 @@ use super::claims::{Claims, Layer};
 use super::effort::{self, Effort, Stop};
 use super::image::{predecessor, successors};
 use super::moves::{Moves, Tools, VIOLATES};
+use super::ranks::Ranks;
 use super::set::{Diagram, Keep};
 use super::steps;
 use crate::explore::{Broken, Explored, Found, Halt, Reach, Summary};
@@ -56,6 +57,8 @@ pub(crate) struct Layers<'a> {
     counts: Vec<u128>,
     /// By round, if rounds recur: the states of all layers.
     seen: BTreeMap<usize, Diagram>,
+    /// If rounds do not recur, but phases are stored by rank.
+    ranks: Option<Ranks>,
     /// How many layers have been expanded.
     expanded: usize,
     claims: Claims,
@@ -105,6 +108,7 @@ impl<'a> Layers<'a> {
             layers: vec![],
             counts: vec![],
             seen: BTreeMap::new(),
+            ranks: Ranks::new(stepper),
             expanded: 0,
             claims: Claims::default(),
             findings: vec![],
@@ -190,13 +194,17 @@ impl<'a> Layers<'a> {
     ) -> Result<(), Stop> {
         let effort = &mut tools.effort;
         let stored = self.layers.iter().map(|layer| &layer.set).chain(self.seen.values());
-        effort.hold(stored.map(Diagram::size).sum())?;
+        effort.hold(stored.map(Diagram::size).chain(self.ranks.iter().map(Ranks::size)).sum())?;
 
         if !tools.stepper.set.facts.uses_round {
             let none = Diagram::of_rows(&[], 1, effort)?;
             let seen = self.seen.get(&round).unwrap_or(&none);
             set = set.select(Keep::Others, seen, &|_, word| word, effort)?;
             self.seen.insert(round, seen.union(&set, effort)?);
+        } else if let Some(ranks) = &mut self.ranks
+            && round.is_multiple_of(tools.stepper.rounds)
+        {
+            set = ranks.reduced(tools, set, round / tools.stepper.rounds)?;
         }
 
         if !set.is_empty() {
@@ -231,7 +239,7 @@ impl<'a> Layers<'a> {
                 false => self.claims.violation(tools, layer, spec)?,
             };
             if let Some(row) = found {
-                let path = self.path_to(tools, row)?;
+                let path = self.path_to(tools, row, None)?;
                 self.findings.push(Finding { what, path, step_to: None });
             }
         }
@@ -311,7 +319,7 @@ impl<'a> Layers<'a> {
         let Err(Trouble::Stuck(at)) = result else { return Err(Stop::NeedsRows) };
 
         let what = Sought::Violation(Broken::Stuck(at.process, at.why));
-        let path = self.path_to(tools, row)?;
+        let path = self.path_to(tools, row, None)?;
         self.findings.push(Finding { what, path, step_to: None });
         Ok(())
     }
@@ -324,35 +332,49 @@ impl<'a> Layers<'a> {
         old: Vec<u32>,
         new: Vec<u32>,
     ) -> Result<(), Stop> {
-        let path = self.path_to(tools, old.clone())?;
+        let mut path = self.path_to(tools, old.clone(), Some(new.clone()))?;
+        let step_to = path.pop();
         let known = self.findings.len();
         for spec in specs.iter().copied() {
             let rows = (&old[..], Some(&new[..]));
             let holds = tools.judge.claim_holds(tools.stepper, spec, rows, &tools.firsts);
             if !holds.map_err(|_| Stop::NeedsRows)? {
                 let what = Sought::Violation(Broken::Spec(spec));
-                self.findings.push(Finding {
-                    what,
-                    path: path.clone(),
-                    step_to: Some(new.clone()),
-                });
+                self.findings.push(Finding { what, path: path.clone(), step_to: step_to.clone() });
             }
         }
         if self.findings.len() == known { Err(Stop::NeedsRows) } else { Ok(()) }
     }
 
-    /// The rows of a run through all layers that ends in `row`.
-    fn path_to(&self, tools: &mut Tools<'_, '_, '_>, row: Vec<u32>) -> Result<Vec<Vec<u32>>, Stop> {
-        let n = tools.stepper.set.n;
-        let mut path = vec![row];
+    /// The rows of a run through all layers to `row`, and on to its successor `next`. They have the real
+    /// phases.
+    fn path_to(
+        &self,
+        tools: &mut Tools<'_, '_, '_>,
+        mut row: Vec<u32>,
+        next: Option<Vec<u32>>,
+    ) -> Result<Vec<Vec<u32>>, Stop> {
+        let (n, rounds) = (tools.stepper.set.n, tools.stepper.rounds);
+        let mut path = Vec::from_iter(next);
+        let mut renamings = Vec::from_iter(path.iter().map(|_| None));
+
         for Layer { set, round, words } in self.layers.iter().rev().skip(1) {
-            let rule = &self.task.rules[round % tools.stepper.rounds];
+            let ranks = self.ranks.as_ref().filter(|_| (round + 1).is_multiple_of(rounds));
+            let undone = ranks.map(|ranks| ranks.undo(&mut row[..n], (round + 1) / rounds));
+            renamings.push(undone.transpose()?.flatten());
+
+            let rule = &self.task.rules[round % rounds];
             let mut moves = Moves::new(tools.stepper, rule, *round, words, vec![]);
-            let words = predecessor(tools, &mut moves, set, &path[path.len() - 1][..n])?;
-            path.push(tools.row(&words, *round));
+            let words = predecessor(tools, &mut moves, set, &row[..n])?;
+            path.push(std::mem::replace(&mut row, tools.row(&words, *round)));
         }
+        path.push(row);
+        renamings.push(None);
 
         path.reverse();
+        if let Some(ranks) = &self.ranks {
+            ranks.restore(tools.stepper, path.iter_mut().zip(renamings.into_iter().rev()));
+        }
         Ok(path)
     }
 
@@ -407,6 +429,7 @@ impl<'a> Layers<'a> {
         let restarting = self.restarts.iter().enumerate().filter(|(_, layers)| **layers > 0);
         explored.summary = Some(Box::new(Summary {
             states: self.counts.iter().copied().fold(0, u128::saturating_add),
+            is_closed: self.expanded == self.layers.len(),
             sample,
             restarting: restarting.map(|(p, _)| 1 << p).sum(),
             words: Vec::from_iter(expanded.map(|layer| (layer.round, layer.words.clone()))),

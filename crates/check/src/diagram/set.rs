@@ -114,25 +114,31 @@ impl Builder {
         Diagram { nodes: self.nodes, root }
     }
 
-    /// Adds the rows of `from`, with each word mapped.
+    /// Adds the rows of `from`, with each word mapped, and followed by the suffixes of `end`.
     fn add(
         &mut self,
-        from: &Diagram,
+        from: View<'_>,
         mapping: Mapping<'_>,
+        end: Node,
         effort: &mut Effort<'_>,
     ) -> Result<Node, Stop> {
-        let mut copies = vec![NOTHING; from.nodes.len()];
-        copies[END as usize] = END;
+        let mut copies = FastMap::from_iter([(END, end), (NOTHING, NOTHING)]);
         for (p, nodes) in from.levels().iter().enumerate().rev() {
             for node in nodes {
-                let copy = |edge: &Edge| {
-                    Some(Edge::new(mapping(p, edge.word())?, copies[edge.child() as usize]))
-                };
+                let copy =
+                    |edge: &Edge| Some(Edge::new(mapping(p, edge.word())?, copies[&edge.child()]));
                 let edges = from.edges(*node).iter().filter_map(copy).collect();
-                copies[*node as usize] = self.node(edges, effort)?;
+                copies.insert(*node, self.node(edges, effort)?);
             }
         }
-        Ok(copies.get(from.root as usize).copied().unwrap_or(NOTHING))
+        Ok(copies[&from.root])
+    }
+
+    /// The set of the rows of all these nodes.
+    fn finish_union(mut self, mut roots: Vec<Node>, effort: &mut Effort<'_>) -> Result<Diagram, Stop> {
+        roots.retain(|root| *root != NOTHING);
+        let root = self.union(&distinct(roots), effort)?;
+        Ok(self.finish(root))
     }
 }
 
@@ -192,37 +198,24 @@ impl Diagram {
 
     #[inline]
     pub(crate) fn edges(&self, node: Node) -> &[Edge] {
-        if node == NOTHING { &[] } else { self.nodes.get(node) }
+        self.view().edges(node)
     }
 
-    /// For each process, the nodes that the root leads to.
-    fn levels(&self) -> Vec<Vec<Node>> {
-        let mut levels = vec![];
-        let mut is_reached = vec![false; self.nodes.len()];
-        let mut level = vec![self.root];
-        while !self.edges(level[0]).is_empty() {
-            let children = level.iter().flat_map(|node| self.edges(*node)).map(|edge| edge.child());
-            let is_new = |child: &Node| !std::mem::replace(&mut is_reached[*child as usize], true);
-            let next = children.filter(is_new).collect();
-            levels.push(std::mem::replace(&mut level, next));
-        }
-        levels
+    #[inline]
+    fn view(&self) -> View<'_> {
+        View { nodes: &self.nodes, root: self.root }
     }
 
     /// For each process, the words that it has in some row.
     pub(crate) fn words(&self) -> Vec<Vec<u32>> {
-        let words = |nodes: Vec<Node>| {
-            let edges = nodes.iter().flat_map(|node| self.edges(*node));
-            distinct(edges.map(|edge| edge.word()).collect())
-        };
-        self.levels().into_iter().map(words).collect()
+        self.view().words()
     }
 
     /// The number of its rows. It saturates.
     pub(crate) fn count(&self) -> u128 {
         let mut counts = vec![0; self.nodes.len()];
         counts[END as usize] = 1;
-        for node in self.levels().into_iter().rev().flatten() {
+        for node in self.view().levels().into_iter().rev().flatten() {
             let parts = self.edges(node).iter().map(|edge| counts[edge.child() as usize]);
             counts[node as usize] = parts.fold(0, u128::saturating_add);
         }
@@ -236,7 +229,7 @@ impl Diagram {
         effort: &mut Effort<'_>,
     ) -> Result<Diagram, Stop> {
         let mut builder = Builder::default();
-        let root = builder.add(self, mapping, effort)?;
+        let root = builder.add(self.view(), mapping, END, effort)?;
         Ok(builder.finish(root))
     }
 
@@ -244,12 +237,53 @@ impl Diagram {
     pub(crate) fn union(&self, other: &Diagram, effort: &mut Effort<'_>) -> Result<Diagram, Stop> {
         let mut builder = Builder::default();
         let mut roots = vec![];
-        for set in [self, other].into_iter().filter(|set| !set.is_empty()) {
-            roots.push(builder.add(set, &|_, word| Some(word), effort)?);
+        for set in [self, other] {
+            roots.push(builder.add(set.view(), &|_, word| Some(word), END, effort)?);
         }
+        builder.finish_union(roots, effort)
+    }
 
-        let root = builder.union(&distinct(roots), effort)?;
-        Ok(builder.finish(root))
+    /// The rows with their first word moved to the end.
+    pub(crate) fn rotated_left(&self, effort: &mut Effort<'_>) -> Result<Diagram, Stop> {
+        let mut edges = self.edges(self.root).to_vec();
+        edges.sort_unstable_by_key(|edge| edge.child());
+
+        let mut builder = Builder::default();
+        let mut roots = vec![];
+        for same in edges.chunk_by(|a, b| a.child() == b.child()) {
+            let last = same.iter().map(|edge| Edge::new(edge.word(), END)).collect();
+            let last = builder.node(last, effort)?;
+            let rest = View { nodes: &self.nodes, root: same[0].child() };
+            roots.push(builder.add(rest, &|_, word| Some(word), last, effort)?);
+        }
+        builder.finish_union(roots, effort)
+    }
+
+    /// The rows, grouped by the union of the masks of their words.
+    pub(crate) fn split(
+        &self,
+        mask: &dyn Fn(u32) -> u64,
+        effort: &mut Effort<'_>,
+    ) -> Result<Parts, Stop> {
+        let mut builder = Builder::default();
+        // For each node: its suffixes with each mask.
+        let mut parts = FastMap::from_iter([(END, vec![(0, END)])]);
+        for node in self.view().levels().into_iter().rev().flatten() {
+            let mut edges = vec![];
+            for edge in self.edges(node) {
+                let own = mask(edge.word());
+                let suffixes = parts[&edge.child()].iter();
+                edges.extend(suffixes.map(|(mask, rest)| (own | mask, Edge::new(edge.word(), *rest))));
+            }
+            edges.sort_unstable();
+
+            let mut own = vec![];
+            for same in edges.chunk_by(|a, b| a.0 == b.0) {
+                own.push((same[0].0, builder.node(same.iter().map(|it| it.1).collect(), effort)?));
+            }
+            parts.insert(node, own);
+        }
+        Ok(Parts { nodes: builder.nodes, roots: parts.remove(&self.root).unwrap_or_default() })
     }
 
     /// The rows whose images under `class` are members of `other`, or the remaining ones.
@@ -268,19 +302,7 @@ impl Diagram {
 
     /// A row in which each word passes the test for its process.
     pub(crate) fn find(&self, test: &dyn Fn(usize, u32) -> bool) -> Option<Vec<u32>> {
-        // For each node with such a suffix: its first edge.
-        let mut ways: Vec<Option<Edge>> = vec![None; self.nodes.len()];
-        for (p, nodes) in self.levels().iter().enumerate().rev() {
-            for node in nodes {
-                let goes_on = |child: Node| child == END || ways[child as usize].is_some();
-                let mut edges = self.edges(*node).iter().copied();
-                ways[*node as usize] = edges.find(|it| goes_on(it.child()) && test(p, it.word()));
-            }
-        }
-
-        let first = (*ways.get(self.root as usize)?)?;
-        let path = std::iter::successors(Some(first), |edge| ways[edge.child() as usize]);
-        Some(path.map(Edge::word).collect())
+        self.view().find(test)
     }
 
     /// Writes each row to the start of `row`, in ascending order, until `test` accepts one. Returns
@@ -310,6 +332,100 @@ impl Diagram {
             }
         }
         Ok(false)
+    }
+}
+
+/// The result of [`Diagram::split`]: disjoint sets of rows, each with a mask. They share their nodes.
+pub(crate) struct Parts {
+    nodes: Slices<Edge>,
+    roots: Vec<(u64, Node)>,
+}
+
+impl Parts {
+    fn views(&self) -> impl Iterator<Item = (u64, View<'_>)> {
+        self.roots.iter().map(|&(mask, root)| (mask, View { nodes: &self.nodes, root }))
+    }
+
+    /// The edges that it stores.
+    pub(crate) fn size(&self) -> usize {
+        self.nodes.items()
+    }
+
+    /// Each mask with each word of its rows.
+    pub(crate) fn words(&self) -> impl Iterator<Item = (u64, u32)> {
+        self.views().flat_map(|(mask, view)| {
+            distinct(view.words().concat()).into_iter().map(move |word| (mask, word))
+        })
+    }
+
+    /// The rows of all parts, with each word mapped by its mask.
+    pub(crate) fn joined(
+        &self,
+        mapping: &dyn Fn(u64, u32) -> u32,
+        effort: &mut Effort<'_>,
+    ) -> Result<Diagram, Stop> {
+        let mut builder = Builder::default();
+        let mut roots = vec![];
+        for (mask, view) in self.views() {
+            roots.push(builder.add(view, &|_, word| Some(mapping(mask, word)), END, effort)?);
+        }
+        builder.finish_union(roots, effort)
+    }
+
+    /// A row in which each word passes the test for its mask and its process, and that mask.
+    pub(crate) fn find(&self, test: &dyn Fn(u64, usize, u32) -> bool) -> Option<(u64, Vec<u32>)> {
+        self.views().find_map(|(mask, view)| Some((mask, view.find(&|p, word| test(mask, p, word))?)))
+    }
+}
+
+/// The suffixes of one node.
+#[derive(Clone, Copy)]
+struct View<'a> {
+    nodes: &'a Slices<Edge>,
+    root: Node,
+}
+
+impl<'a> View<'a> {
+    #[inline]
+    fn edges(self, node: Node) -> &'a [Edge] {
+        if node == NOTHING { &[] } else { self.nodes.get(node) }
+    }
+
+    /// For each process, the nodes that the root leads to.
+    fn levels(self) -> Vec<Vec<Node>> {
+        let mut levels = vec![];
+        let mut level = vec![self.root];
+        while !self.edges(level[0]).is_empty() {
+            let children = level.iter().flat_map(|node| self.edges(*node)).map(|edge| edge.child());
+            let next = distinct(children.collect());
+            levels.push(std::mem::replace(&mut level, next));
+        }
+        levels
+    }
+
+    fn words(self) -> Vec<Vec<u32>> {
+        let words = |nodes: Vec<Node>| {
+            let edges = nodes.iter().flat_map(|node| self.edges(*node));
+            distinct(edges.map(|edge| edge.word()).collect())
+        };
+        self.levels().into_iter().map(words).collect()
+    }
+
+    fn find(self, test: &dyn Fn(usize, u32) -> bool) -> Option<Vec<u32>> {
+        // For each node with such a suffix: its first edge.
+        let mut ways = FastMap::<Node, Edge>::default();
+        for (p, nodes) in self.levels().iter().enumerate().rev() {
+            for node in nodes {
+                let goes_on = |child: Node| child == END || ways.contains_key(&child);
+                let mut edges = self.edges(*node).iter().copied();
+                let way = edges.find(|it| goes_on(it.child()) && test(p, it.word()));
+                ways.extend(way.map(|edge| (*node, edge)));
+            }
+        }
+
+        let first = *ways.get(&self.root)?;
+        let path = std::iter::successors(Some(first), |edge| ways.get(&edge.child()).copied());
+        Some(path.map(Edge::word).collect())
     }
 }
 
@@ -408,6 +524,15 @@ mod tests {
                 let selected = x.select(keep, &y, &|_, word| word / 2, effort).unwrap();
                 assert_eq!(rows(&selected), a.iter().filter(is_kept).cloned().collect());
             }
+
+            let rotated = |row: &Vec<u32>| [&row[1..], &row[..1]].concat();
+            assert_eq!(rows(&x.rotated_left(effort).unwrap()), a.iter().map(rotated).collect());
+
+            let mask = |row: &Vec<u32>| row.iter().fold(0, |mask, word| mask | 1 << word);
+            let tagged = |row: &Vec<u32>| Vec::from_iter(row.iter().map(|word| 4 * mask(row) + word));
+            let parts = x.split(&|word| 1 << word, effort).unwrap();
+            let joined = parts.joined(&|mask, word| 4 * mask as u32 + word, effort).unwrap();
+            assert_eq!(rows(&joined), a.iter().map(tagged).collect());
 
             let found = x.find(&|p, word| word as usize >= p);
             assert_eq!(found.as_ref(), a.iter().find(|row| row[1] >= 1 && row[2] >= 2));

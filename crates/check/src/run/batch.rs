@@ -77,6 +77,8 @@ pub(super) struct Outcome {
     pub(super) unfoldable: bool,
     /// Decision diagrams have explored some configuration.
     pub(super) has_diagrams: bool,
+    /// The configurations in which later rounds than the explored ones add no state.
+    pub(super) closed: u64,
 }
 
 /// What one thread remembers as long as it stays with one size.
@@ -117,6 +119,7 @@ impl Outcome {
             contents: Contents::default(),
             stalls: BTreeMap::new(),
             has_diagrams: false,
+            closed: 0,
             unfoldable: false,
         }
     }
@@ -154,6 +157,7 @@ impl Outcome {
         sum.good_phases = sum.good_phases.max(figures.good_phases);
         sum.blocked += figures.blocked;
         sum.dead_ends += figures.dead_ends;
+        self.closed += other.closed;
         self.has_diagrams |= other.has_diagrams;
         if self.has_diagrams {
             // The sums would cover only some of the configurations.
@@ -356,6 +360,7 @@ impl<'a> Batch<'a> {
         };
         (outcome.due, outcome.admitted) = (explored.due, explored.admitted);
         outcome.has_diagrams = explored.summary.is_some();
+        outcome.closed = explored.summary.as_ref().is_some_and(|it| it.is_closed).into();
         outcome.cut_off = explored.cut_off(stepper, &phases.any, rounds).map_err(halted)?;
         outcome.coverage.examined.extend(&explored.examined);
         if !goals_only {

@@ -82,7 +82,9 @@ pub fn compare_layers(
         return compare_layers(&explored, options, n, most);
     }
     let text = Interpreted::of(machine);
-    let reduced = facts(machine, options);
+    // Ranks change the states of a layer.
+    let mut reduced = facts(machine, options);
+    reduced.phase_order = None;
     let plain = facts(machine, &Options { reduce: false, ..options.clone() });
     let batch = Batch::new(machine, &text, &plain, options, Signals::default());
 

@@ -7,12 +7,10 @@
 //! Example: `ctx.phase().number() % 2 == 0` with the rotating coordinator of three processes has a
 //! period of six phases.
 
+use crate::remainders::{common_multiple, modulus};
 use crate::text::Facts;
-use heardof_core::ir::{Op, SpecKind};
-use heardof_core::typed::{Builtin, Effects, Expr, Node, PhaseOp, Typed};
-
-/// The longest period, in phases, that is folded.
-const MAX_PERIOD: usize = 1024;
+use heardof_core::ir::SpecKind;
+use heardof_core::typed::{Effects, Expr, Node, Typed};
 
 /// The effects of reading the time.
 const TIME: Effects = Effects::ROUND.union(Effects::PHASE);
@@ -65,12 +63,7 @@ pub(super) fn predicates_are_timeless(typed: &Typed) -> bool {
 /// The period of `e` without the helpers that it calls.
 fn period_of(e: &Expr) -> Option<usize> {
     match &e.node {
-        Node::Op(Op::Rem, counter, modulus) if is_counter(counter) => match modulus.node {
-            // The round number grows by a fixed amount in each phase, so its remainder repeats as
-            // well.
-            Node::Nat(modulus @ 1..) => usize::try_from(modulus).ok(),
-            _ => None,
-        },
+        _ if let Some(modulus) = modulus(e) => Some(modulus),
         Node::Builtin(op, _) if op.effects().intersects(TIME) => None,
         _ => e
             .children()
@@ -79,20 +72,3 @@ fn period_of(e: &Expr) -> Option<usize> {
     }
 }
 
-/// Whether `e` is the number of the current round or phase.
-fn is_counter(e: &Expr) -> bool {
-    let is_getter = |e: &Expr, effect: Effects| match &e.node {
-        Node::Builtin(op, args) => {
-            op.effects() == effect
-                && matches!(args.as_slice(), [receiver] if receiver.variable().is_some())
-        }
-        _ => false,
-    };
-    is_getter(e, Effects::ROUND)
-        || matches!(&e.node, Node::Builtin(Builtin::Phase(PhaseOp::Number), args) if is_getter(&args[0], Effects::PHASE))
-}
-
-/// The least common multiple, unless it exceeds [`MAX_PERIOD`].
-fn common_multiple(a: usize, b: usize) -> Option<usize> {
-    (a..=MAX_PERIOD).step_by(a).find(|multiple| multiple.is_multiple_of(b))
-}

@@ -23,6 +23,8 @@ pub(super) struct Level {
     /// Its rows are complete if `cause` is `None` and no violation ended it early.
     pub(super) sweep: Sweep,
     pub(super) cost: u64,
+    /// What it covers if it is complete. That is more than was asked for if no new state appears.
+    pub(super) depth: Depth,
     /// Why it was not finished.
     pub(super) cause: Option<Cause>,
 }
@@ -100,10 +102,23 @@ pub(super) fn level(
     let cause = cause.map(|cause| {
         outer.limit().map_or(if meter.is_exceeded() { Cause::Budget } else { cause }, Cause::Limit)
     });
+
+    // With n phases every process has led, so the initial configurations stand for all in longer runs.
+    let is_closed = batch.facts.uses_round
+        && depth >= Depth::Phases(n)
+        && cause.is_none()
+        && sweep.violations.is_empty()
+        && sweep.rows.iter().any(|row| row.closed > 0)
+        && sweep.rows.iter().all(|row| row.closed == row.figures.configurations);
+    for row in sweep.rows.iter_mut().filter(|_| is_closed) {
+        row.figures.rounds = None;
+    }
+    let depth = if is_closed { Depth::Fixpoint } else { depth };
+
     let generated: u64 = sweep.rows.iter().map(|row| row.figures.generated).sum();
     let cost =
         if cap.is_some() { meter.spent() } else { generated.saturating_mul(WORK_PER_SUCCESSOR) };
-    Ok(Level { sweep, cost, cause })
+    Ok(Level { sweep, cost, depth, cause })
 }
 
 /// A level beyond the default phases is too large if its states outgrow the evaluator. Other errors

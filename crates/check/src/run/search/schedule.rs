@@ -469,8 +469,8 @@ impl<'a> Schedule<'a> {
     }
 
     /// Keeps a level, and plans those that follow from it.
-    fn record(&mut self, attempt: Attempt, Level { sweep, cost, cause }: Level) {
-        let Attempt { track: k, n, extent, depth, cap, .. } = attempt;
+    fn record(&mut self, attempt: Attempt, Level { sweep, cost, depth, cause }: Level) {
+        let Attempt { track: k, n, extent, cap, .. } = attempt;
         let track = &mut self.tracks[k];
         // A narrower level must not count for more than it has checked.
         if extent != track.extent {
