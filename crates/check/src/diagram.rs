@@ -5,7 +5,8 @@
 //!   single processes, which come from the stepper
 //! * `lens`: the local states that a formula cannot tell apart; `claims`: formulas on a set;
 //!   `steps`: formulas on its steps
-//! * `layers`: the search; `ranks`: its reduction of stored phases; `effort`: its work
+//! * `layers`: the search; `ranks`: its reduction of stored phases; `effort`: its work;
+//!   `delegate`: its second thread
 //!
 //! This module decides between that search and the one that stores [a row](crate::explore) for each
 //! state. The rows begin, and the diagrams take over while they need much less work for the same
@@ -15,6 +16,7 @@
 //! diagram of a few thousand nodes.
 
 mod claims;
+mod delegate;
 mod effort;
 mod image;
 mod layers;
@@ -24,7 +26,7 @@ mod ranks;
 mod set;
 mod steps;
 
-pub(crate) use layers::states_by_layer;
+pub(crate) use layers::{Task, states_by_layer};
 
 use crate::explore::{Explored, Halt, Reach, explore_beside};
 use crate::joint::Numbered;
@@ -33,10 +35,11 @@ use crate::predicate::Disturbance;
 use crate::step::Stepper;
 use crate::text::Engine;
 use crate::work::{self, PER_SECOND};
+use delegate::{Delegate, Judged, NewWorker};
 use effort::Stop;
 use heardof_core::Datum;
 use heardof_core::ir::Speaks;
-use layers::{Layers, Task};
+use layers::Layers;
 use ranks::Ranks;
 
 /// The work of the rows before the diagrams begin. Small systems need no diagrams.
@@ -86,15 +89,58 @@ pub(crate) fn explore(
     inputs: &[Datum],
     reach: Reach<'_>,
 ) -> Result<Option<Explored>, Halt> {
+    race(engine, stepper, judge, Task { rules, inputs, reach }, None)
+}
+
+/// The same with a second thread. `None` if the result has to come from one thread and a new stepper,
+/// as every violation has.
+pub(crate) fn explore_on_two_threads(
+    engine: Engine,
+    stepper: &mut Stepper<'_>,
+    judge: &mut Judge<'_>,
+    task: Task<'_>,
+    new_worker: NewWorker<'_>,
+) -> Option<Result<Option<Explored>, Halt>> {
+    // Counted work must be spent in one order.
+    let is_counted = stepper.signals.meter.is_some() || task.reach.budget.is_some();
+    let has_diagrams = engine != Engine::Rows && is_eligible(stepper, judge, task.rules);
+    if is_counted || !has_diagrams || cfg!(target_family = "wasm") {
+        return Some(race(engine, stepper, judge, task, None));
+    }
+
+    let mut result = Ok(None);
+    let search = |delegate: &mut _| result = race(engine, stepper, judge, task, Some(delegate));
+    match (Delegate::beside(new_worker, task.reach, search), &mut result) {
+        (Judged::Nothing, _) => {}
+        (Judged::Confirmed(work), Ok(Some(explored))) if explored.found.is_empty() => {
+            explored.generated += explored.summary.as_ref().map_or(0, |_| work / effort::SUCCESSOR);
+        }
+        (Judged::Confirmed(_), Err(Halt::States(_) | Halt::Successors)) => {}
+        _ => return Halt::poll(stepper).err().map(Err),
+    }
+    Some(result)
+}
+
+fn race<'a>(
+    engine: Engine,
+    stepper: &mut Stepper<'_>,
+    judge: &mut Judge<'_>,
+    task @ Task { rules, inputs, reach }: Task<'a>,
+    delegate: Option<&'a mut Delegate>,
+) -> Result<Option<Explored>, Halt> {
     let turn_at = match engine {
         Engine::Faster if is_eligible(stepper, judge, rules) => {
             let has_ranks = Ranks::new(stepper).is_some();
-            Some(if has_ranks && reach.rounds >= MANY_PHASES * stepper.rounds { 0 } else { HEAD_START })
+            Some(if has_ranks && reach.rounds >= MANY_PHASES * stepper.rounds {
+                0
+            } else {
+                HEAD_START
+            })
         }
         Engine::Diagrams if is_eligible(stepper, judge, rules) => Some(0),
         _ => None,
     };
-    let mut race = Race { engine, task: Task { rules, inputs, reach }, turn_at, layers: None };
+    let mut race = Race { engine, task, turn_at, delegate, layers: None };
     let mut take_turn = |stepper: &mut Stepper<'_>, judge: &mut Judge<'_>, rows: &Explored| {
         race.take_turn(stepper, judge, rows)
     };
@@ -117,6 +163,8 @@ struct Race<'a> {
     task: Task<'a>,
     /// The work of the rows at which the diagrams continue; `None`: never.
     turn_at: Option<u64>,
+    /// The second thread, until the diagrams begin.
+    delegate: Option<&'a mut Delegate>,
     layers: Option<Layers<'a>>,
 }
 
@@ -157,7 +205,7 @@ impl Race<'_> {
     ) -> Result<Option<Explored>, Halt> {
         let layers = match &mut self.layers {
             Some(layers) => layers,
-            none => none.insert(Layers::new(stepper, self.task)?),
+            none => none.insert(Layers::new(stepper, self.task, self.delegate.take())?),
         };
 
         match layers.finish(stepper, judge, allowance) {

@@ -22,8 +22,8 @@ use heardof_core::Sort;
 use heardof_core::ir::adversary::given_request;
 use heardof_core::ir::{Op, SpecKind};
 use heardof_core::typed::{
-    Builtin, Constructor, Effects, Expr, Function, FunctionOp, Node, Pattern, PhaseOp, SystemOp, Ty,
-    Typed, Variable,
+    Builtin, Constructor, Effects, Expr, Function, FunctionOp, Node, Pattern, PhaseOp, SystemOp,
+    Ty, Typed, Variable,
 };
 
 /// The largest literal in `Phase::new` that is understood.
@@ -98,7 +98,8 @@ impl PhaseOrder {
                     false => self.pin(0),
                 }
             }
-            Node::Builtin(Builtin::Phase(PhaseOp::Number), _) if injected(Bug::PhaseNumberIgnored) => {}
+            Node::Builtin(Builtin::Phase(PhaseOp::Number), _)
+                if injected(Bug::PhaseNumberIgnored) => {}
             Node::Builtin(Builtin::System(SystemOp::ExistsPhase | SystemOp::ForallPhase), args) => {
                 let test = args[1].closure()?;
                 let ignores_gaps = match &test.params.first()?.0 {
@@ -163,7 +164,8 @@ fn coordinator_rotates(typed: &Typed) -> Option<bool> {
 /// Whether the node itself may depend on the number of a phase or a round. An operation that is
 /// generic in its values can only move them and compare them.
 fn may_read_number(e: &Expr) -> bool {
-    let has_phase = |e: &Expr| e.ty == Ty::Phase || e.children().iter().any(|it| it.ty == Ty::Phase);
+    let has_phase =
+        |e: &Expr| e.ty == Ty::Phase || e.children().iter().any(|it| it.ty == Ty::Phase);
     match &e.node {
         Node::Builtin(op, _) if op.effects().intersects(Effects::ROUND | Effects::PHASE) => true,
         Node::Builtin(Builtin::Phase(_), _) => true,
@@ -205,7 +207,8 @@ mod tests {
     fn every_other_operation_is_generic_in_phases() {
         for op in Builtin::ALL {
             let signature = op.signature();
-            let types = format!("{:?}", (signature.receiver, signature.parameters, signature.result));
+            let types =
+                format!("{:?}", (signature.receiver, signature.parameters, signature.result));
             let is_considered = op.owner() == Owner::Phase
                 || op.effects().contains(Effects::PHASE)
                 || *op == FunctionOp::PhaseNew.into();

@@ -468,7 +468,8 @@ fn without_aliases(body: Expr) -> Expr {
             && budget > 0
         {
             budget -= 1;
-            let replace = &mut |e: Expr| if e.variable() == Some(&alias) { Expr::clone(&term) } else { e };
+            let replace =
+                &mut |e: Expr| if e.variable() == Some(&alias) { Expr::clone(&term) } else { e };
             rest = rest.drain(1..).map(|statement| statement.rewritten(replace)).collect();
         }
 

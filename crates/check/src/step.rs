@@ -18,6 +18,7 @@
 mod barrier;
 mod classes;
 mod clients;
+mod copied;
 mod draw;
 mod forged;
 mod late;
@@ -35,6 +36,7 @@ mod situation;
 mod tailored;
 
 pub(crate) use clients::{Clients, has_failed};
+pub(crate) use copied::{Copied, Numbers};
 pub(crate) use draw::{Draw, Draws};
 pub(crate) use late::has_limits;
 pub(crate) use observer::{Observer, Rows, Systems};

@@ -61,6 +61,17 @@ impl<'a> Effort<'a> {
         self.allowance = allowance.max(self.spent);
     }
 
+    pub(crate) fn allowance(&self) -> u64 {
+        self.allowance
+    }
+
+    /// Another account with the same limits, which continues from the work that was `spent`.
+    pub(crate) fn apart(&self, spent: u64) -> Effort<'a> {
+        let mut other = Effort::new(self.signals, self.reach, spent);
+        other.allow(self.allowance);
+        other
+    }
+
     /// The work so far. A step that exceeds the allowance counts exactly up to it.
     pub(crate) fn spent(&self) -> u64 {
         self.spent.min(self.allowance)

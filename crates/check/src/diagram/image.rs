@@ -32,7 +32,8 @@ pub(crate) fn predecessor(
     set: &Diagram,
     target: &[u32],
 ) -> Result<Vec<u32>, Stop> {
-    let all = labelled(tools, moves, set, &mut |_, p, [old, new]| (new == target[p]).then_some(old))?;
+    let all =
+        labelled(tools, moves, set, &mut |_, p, [old, new]| (new == target[p]).then_some(old))?;
     all.find(&|_, _| true).ok_or(Stop::NeedsRows)
 }
 
@@ -79,7 +80,8 @@ impl<'a, 'r, 'l> Image<'a, 'r, 'l> {
         let no_messages = moves.lists.number(&vec![none; tools.stepper.set.n]);
         let (labels, builder, known, appended, upward) = Default::default();
         let results = vec![(no_messages, END)];
-        let mut image = Image { moves, set, label, labels, builder, known, results, appended, upward };
+        let mut image =
+            Image { moves, set, label, labels, builder, known, results, appended, upward };
 
         // Nothing goes up from the first process, so it has one result.
         let range = image.below(tools, 0, set.root(), no_messages)?;

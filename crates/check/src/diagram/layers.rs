@@ -4,12 +4,13 @@
 //! A step that is stopped leaves the search as it was before, so that it can continue later.
 
 use super::claims::{Claims, Layer};
+use super::delegate::{Delegate, Subject};
 use super::effort::{self, Effort, Stop};
 use super::image::{predecessor, successors};
 use super::moves::{Moves, Tools, VIOLATES};
 use super::ranks::Ranks;
 use super::set::{Diagram, Keep};
-use super::steps;
+use super::steps::{Steps, real_step};
 use crate::explore::{Broken, Explored, Found, Halt, Reach, Summary};
 use crate::joint::{Numbered, Trouble};
 use crate::judge::Judge;
@@ -17,6 +18,7 @@ use crate::step::{STUCK, Stepper};
 use heardof_core::Datum;
 use heardof_core::ir::adversary::Extension;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// For each process, so many layers add a row with one of its restarts to the sample.
 const SAMPLED_RESTARTS: usize = 3;
@@ -47,12 +49,36 @@ enum Sought {
     Example(usize),
 }
 
+/// Properties, invariants and lemmas that are judged apart from the images. Their work has its own
+/// account, so the search takes the same course if another thread does it.
+#[derive(Default)]
+struct Judging<'a> {
+    delegate: Option<&'a mut Delegate>,
+    /// By number of layers: the claims that are done with the last one.
+    done: BTreeSet<(usize, usize)>,
+    spent: u64,
+}
+
+impl Judging<'_> {
+    fn run<T>(
+        &mut self,
+        tools: &mut Tools<'_, '_, '_>,
+        judge: impl FnOnce(&mut Tools<'_, '_, '_>) -> T,
+    ) -> T {
+        let own = tools.effort.apart(self.spent);
+        let of_images = std::mem::replace(&mut tools.effort, own);
+        let result = judge(tools);
+        self.spent = std::mem::replace(&mut tools.effort, of_images).spent();
+        result
+    }
+}
+
 /// A search that has begun.
 pub(crate) struct Layers<'a> {
     task: Task<'a>,
     start: Vec<u32>,
     firsts: Vec<u32>,
-    layers: Vec<Layer>,
+    layers: Vec<Arc<Layer>>,
     /// The number of states of each layer.
     counts: Vec<u128>,
     /// By round, if rounds recur: the states of all layers.
@@ -62,6 +88,7 @@ pub(crate) struct Layers<'a> {
     /// How many layers have been expanded.
     expanded: usize,
     claims: Claims,
+    judging: Judging<'a>,
     findings: Vec<Finding>,
     examined: BTreeSet<usize>,
     /// Rows that show what the runs contain.
@@ -81,11 +108,11 @@ pub(crate) fn states_by_layer(
     inputs: &[Datum],
     reach: Reach<'_>,
 ) -> Option<Vec<Vec<Vec<u32>>>> {
-    let mut search = Layers::new(stepper, Task { rules, inputs, reach }).ok()?;
+    let mut search = Layers::new(stepper, Task { rules, inputs, reach }, None).ok()?;
     judge.begin(stepper.set.facts, &search.firsts, 0);
     search.finish(stepper, judge, &|_| u64::MAX).ok().filter(|_| !search.is_stuck())?;
 
-    let rows = |layer: &Layer| {
+    let rows = |layer: &Arc<Layer>| {
         let mut rows = vec![];
         let keep = &mut |row: &[u32]| {
             rows.push(row.to_vec());
@@ -97,7 +124,11 @@ pub(crate) fn states_by_layer(
 }
 
 impl<'a> Layers<'a> {
-    pub(crate) fn new(stepper: &mut Stepper<'_>, task: Task<'a>) -> Result<Layers<'a>, Halt> {
+    pub(crate) fn new(
+        stepper: &mut Stepper<'_>,
+        task: Task<'a>,
+        delegate: Option<&'a mut Delegate>,
+    ) -> Result<Layers<'a>, Halt> {
         let (start, firsts) =
             stepper.start(task.inputs).map_err(|why| Halt::Function("init", why))?;
         Ok(Layers {
@@ -111,6 +142,7 @@ impl<'a> Layers<'a> {
             ranks: Ranks::new(stepper),
             expanded: 0,
             claims: Claims::default(),
+            judging: Judging { delegate, ..Judging::default() },
             findings: vec![],
             examined: BTreeSet::new(),
             restarts: vec![0; stepper.set.n],
@@ -176,6 +208,12 @@ impl<'a> Layers<'a> {
         self.findings.iter().any(|finding| finding.what == *what)
     }
 
+    /// Whether the function `spec` has still to be judged on the last layer.
+    fn is_open(&self, spec: usize, what: &Sought) -> bool {
+        let is_done = self.judging.done.contains(&(self.layers.len(), spec));
+        !is_done && !self.has_found(what) && !self.is_cut_short()
+    }
+
     fn is_stuck(&self) -> bool {
         self.findings.iter().any(|it| matches!(it.what, Sought::Violation(Broken::Stuck(..))))
     }
@@ -209,7 +247,7 @@ impl<'a> Layers<'a> {
 
         if !set.is_empty() {
             self.counts.push(set.count());
-            self.layers.push(Layer { words: set.words(), set, round });
+            self.layers.push(Arc::new(Layer { words: set.words(), set, round }));
         }
         Ok(())
     }
@@ -229,19 +267,25 @@ impl<'a> Layers<'a> {
             let is_example = what == Sought::Example(spec);
             let was_judged = self.layers.len() > 1 && (is_example || due_before.contains(&spec));
             let is_settled = was_judged && !tools.judge.may_change_before(tools.stepper, spec, k);
-            if is_settled || self.has_found(&what) || self.is_cut_short() {
+            if is_settled || !self.is_open(spec, &what) {
                 continue;
             }
 
             let layer = &self.layers[self.layers.len() - 1];
-            let found = match is_example {
-                true => self.claims.example(tools, layer, spec)?,
-                false => self.claims.violation(tools, layer, spec)?,
+            let found = match &mut self.judging.delegate {
+                _ if is_example => self.claims.example(tools, layer, spec)?,
+                Some(other) => {
+                    other.submit(tools, spec, Subject::States(layer.clone())).map(|()| None)?
+                }
+                None => {
+                    self.judging.run(tools, |tools| self.claims.violation(tools, layer, spec))?
+                }
             };
             if let Some(row) = found {
                 let path = self.path_to(tools, row, None)?;
                 self.findings.push(Finding { what, path, step_to: None });
             }
+            self.judging.done.insert((self.layers.len(), spec));
         }
         Ok(())
     }
@@ -301,12 +345,20 @@ impl<'a> Layers<'a> {
         judged.retain(|_| self.layers.len() > 1);
 
         for spec in judge.steps_after(stepper, k, &judge.steps(judged), &judge.steps(specs)).specs {
-            if !self.has_found(&Sought::Violation(Broken::Spec(spec)))
-                && !self.is_cut_short()
-                && let Some([old, new]) = steps::violation(tools, moves, self.last(), spec)?
-            {
+            if !self.is_open(spec, &Sought::Violation(Broken::Spec(spec))) {
+                continue;
+            }
+
+            let steps = Steps::of(tools, moves, self.last(), spec)?;
+            let failing = match &mut self.judging.delegate {
+                Some(other) => other.submit(tools, spec, Subject::Steps(steps)).map(|()| None)?,
+                None => self.judging.run(tools, |tools| steps.failing_classes(tools, spec))?,
+            };
+            if let Some(failing) = failing {
+                let [old, new] = real_step(tools, moves, self.last(), (spec, &failing))?;
                 self.record_step(tools, &[spec], old, new)?;
             }
+            self.judging.done.insert((self.layers.len(), spec));
         }
         Ok(())
     }
@@ -358,7 +410,7 @@ impl<'a> Layers<'a> {
         let mut path = Vec::from_iter(next);
         let mut renamings = Vec::from_iter(path.iter().map(|_| None));
 
-        for Layer { set, round, words } in self.layers.iter().rev().skip(1) {
+        for Layer { set, round, words } in self.layers.iter().rev().skip(1).map(Arc::as_ref) {
             let ranks = self.ranks.as_ref().filter(|_| (round + 1).is_multiple_of(rounds));
             let undone = ranks.map(|ranks| ranks.undo(&mut row[..n], (round + 1) / rounds));
             renamings.push(undone.transpose()?.flatten());
@@ -382,7 +434,7 @@ impl<'a> Layers<'a> {
     fn sample_events(&mut self, tools: &Tools<'_, '_, '_>, moves: &Moves<'_>) {
         let stepper = &*tools.stepper;
         let Some(extension) = Extension::of(stepper.set.machine.algorithm()) else { return };
-        let Layer { set, round, words } = &self.layers[self.layers.len() - 1];
+        let Layer { set, round, words } = &*self.layers[self.layers.len() - 1];
 
         let mut wanted = vec![];
         for (p, layers) in self.restarts.iter_mut().enumerate() {
@@ -410,7 +462,8 @@ impl<'a> Layers<'a> {
     fn result(&self, stepper: &mut Stepper<'_>) -> Result<Explored, Stop> {
         let mut explored = self.runs(stepper)?;
         explored.depth = self.layers.len() - 1;
-        explored.generated = self.spent / effort::SUCCESSOR;
+        explored.generated =
+            self.spent / effort::SUCCESSOR + self.judging.spent / effort::SUCCESSOR;
         explored.examined.clone_from(&self.examined);
 
         // A dead end would have needed rows.

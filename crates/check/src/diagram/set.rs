@@ -135,7 +135,11 @@ impl Builder {
     }
 
     /// The set of the rows of all these nodes.
-    fn finish_union(mut self, mut roots: Vec<Node>, effort: &mut Effort<'_>) -> Result<Diagram, Stop> {
+    fn finish_union(
+        mut self,
+        mut roots: Vec<Node>,
+        effort: &mut Effort<'_>,
+    ) -> Result<Diagram, Stop> {
         roots.retain(|root| *root != NOTHING);
         let root = self.union(&distinct(roots), effort)?;
         Ok(self.finish(root))
@@ -273,7 +277,9 @@ impl Diagram {
             for edge in self.edges(node) {
                 let own = mask(edge.word());
                 let suffixes = parts[&edge.child()].iter();
-                edges.extend(suffixes.map(|(mask, rest)| (own | mask, Edge::new(edge.word(), *rest))));
+                edges.extend(
+                    suffixes.map(|(mask, rest)| (own | mask, Edge::new(edge.word(), *rest))),
+                );
             }
             edges.sort_unstable();
 
@@ -374,7 +380,8 @@ impl Parts {
 
     /// A row in which each word passes the test for its mask and its process, and that mask.
     pub(crate) fn find(&self, test: &dyn Fn(u64, usize, u32) -> bool) -> Option<(u64, Vec<u32>)> {
-        self.views().find_map(|(mask, view)| Some((mask, view.find(&|p, word| test(mask, p, word))?)))
+        self.views()
+            .find_map(|(mask, view)| Some((mask, view.find(&|p, word| test(mask, p, word))?)))
     }
 }
 
@@ -529,7 +536,8 @@ mod tests {
             assert_eq!(rows(&x.rotated_left(effort).unwrap()), a.iter().map(rotated).collect());
 
             let mask = |row: &Vec<u32>| row.iter().fold(0, |mask, word| mask | 1 << word);
-            let tagged = |row: &Vec<u32>| Vec::from_iter(row.iter().map(|word| 4 * mask(row) + word));
+            let tagged =
+                |row: &Vec<u32>| Vec::from_iter(row.iter().map(|word| 4 * mask(row) + word));
             let parts = x.split(&|word| 1 << word, effort).unwrap();
             let joined = parts.joined(&|mask, word| 4 * mask as u32 + word, effort).unwrap();
             assert_eq!(rows(&joined), a.iter().map(tagged).collect());

@@ -10,43 +10,78 @@ use super::claims::Layer;
 use super::effort::{self, Stop};
 use super::image::labelled;
 use super::moves::{Moves, Tools, VIOLATES};
+use super::set::Diagram;
 use crate::footprint::Fields;
 use crate::hash::Interner;
 use crate::step::{STUCK, Stepper};
 
-/// The rows before and after a step from `layer` of which the property `spec` is false, or panics.
-pub(crate) fn violation(
+/// The steps from a layer, as one property sees them.
+pub(crate) struct Steps {
+    /// Its words are numbers of `pairs`.
+    image: Diagram,
+    pairs: Pairs,
+    round: usize,
+}
+
+/// For each process, its words before and after a step.
+type Step = Vec<[u32; 2]>;
+
+impl Steps {
+    pub(crate) fn of(
+        tools: &mut Tools<'_, '_, '_>,
+        moves: &mut Moves<'_>,
+        layer: &Layer,
+        spec: usize,
+    ) -> Result<Steps, Stop> {
+        let fields = tools.judge.fields(spec);
+        let mut pairs = Pairs::default();
+        let image = labelled(tools, moves, &layer.set, &mut |stepper, _, step| {
+            Some(pairs.0.number(classes(stepper, fields, step)?))
+        })?;
+        Ok(Steps { image, pairs, round: layer.round })
+    }
+
+    /// The representatives of a step of which the property `spec` is false, or panics.
+    pub(crate) fn failing_classes(
+        &self,
+        tools: &mut Tools<'_, '_, '_>,
+        spec: usize,
+    ) -> Result<Option<Step>, Stop> {
+        let mut numbers = vec![0; tools.stepper.set.n];
+        let mut rows = rows_around(tools, self.round);
+        let fails = self.image.any(&mut numbers, &mut |numbers| {
+            tools.effort.spend(effort::ROW)?;
+            self.pairs.write(numbers, &mut rows);
+            let step = (&rows[0][..], Some(&rows[1][..]));
+            let holds = tools.judge.claim_holds(tools.stepper, spec, step, &tools.firsts);
+            holds.map(|holds| !holds).map_err(|_| Stop::NeedsRows)
+        })?;
+        Ok(fails.then(|| numbers.iter().map(|number| *self.pairs.0.value(*number)).collect()))
+    }
+}
+
+/// The rows before and after a step from `layer` that has the [`Steps::failing_classes`] of `spec`.
+/// The representatives themselves need not form a step.
+pub(crate) fn real_step(
     tools: &mut Tools<'_, '_, '_>,
     moves: &mut Moves<'_>,
     layer: &Layer,
-    spec: usize,
-) -> Result<Option<[Vec<u32>; 2]>, Stop> {
+    (spec, failing): (usize, &Step),
+) -> Result<[Vec<u32>; 2], Stop> {
     let fields = tools.judge.fields(spec);
     let mut pairs = Pairs::default();
-    let image = labelled(tools, moves, &layer.set, &mut |stepper, _, step| {
-        Some(pairs.0.number(classes(stepper, fields, step)?))
-    })?;
-
-    let mut words = vec![0; tools.stepper.set.n];
-    let mut rows = [layer.round, tools.stepper.next_round(layer.round)].map(|it| tools.row(&[], it));
-    let fails = image.any(&mut words, &mut |words| {
-        tools.effort.spend(effort::ROW)?;
-        pairs.write(words, &mut rows);
-        let step = (&rows[0][..], Some(&rows[1][..]));
-        let holds = tools.judge.claim_holds(tools.stepper, spec, step, &tools.firsts);
-        holds.map(|holds| !holds).map_err(|_| Stop::NeedsRows)
-    })?;
-    if !fails {
-        return Ok(None);
-    }
-
-    // The representatives need not form a step, so a third image has the real words of these classes.
-    let wanted = Vec::from_iter(words.iter().map(|pair| *pairs.0.value(*pair)));
     let steps = labelled(tools, moves, &layer.set, &mut |stepper, p, step @ [old, new]| {
-        (classes(stepper, fields, step)? == wanted[p]).then(|| pairs.0.number([old, new & !VIOLATES]))
+        (classes(stepper, fields, step)? == failing[p])
+            .then(|| pairs.0.number([old, new & !VIOLATES]))
     })?;
+
+    let mut rows = rows_around(tools, layer.round);
     pairs.write(&steps.find(&|_, _| true).ok_or(Stop::NeedsRows)?, &mut rows);
-    Ok(Some(rows))
+    Ok(rows)
+}
+
+fn rows_around(tools: &Tools<'_, '_, '_>, round: usize) -> [Vec<u32>; 2] {
+    [round, tools.stepper.next_round(round)].map(|round| tools.row(&[], round))
 }
 
 /// Numbers for the words of a process before and after a step.

@@ -39,7 +39,10 @@ impl<'e> Universal<'e> {
     fn of(e: &'e Expr) -> Option<Universal<'e>> {
         let (args, is_negated) = match &e.node {
             Node::Not(inner) => (on_variable(inner, HeardOfOp::Exists)?, true),
-            _ => (on_variable(e, HeardOfOp::Forall).or(on_variable(e, HeardOfOp::ForallPairs))?, false),
+            _ => (
+                on_variable(e, HeardOfOp::Forall).or(on_variable(e, HeardOfOp::ForallPairs))?,
+                false,
+            ),
         };
 
         let (variables, body) = quantified(&args[1])?;
@@ -79,7 +82,8 @@ fn condition(typed: &Typed, ho: &Expr, bound: &[Variable], body: &Expr) -> Optio
     };
 
     let hearers = hearers(body)?;
-    let is_only_hearer = |variable: &&Variable| hearers.iter().all(|it| it.variable() == Some(variable));
+    let is_only_hearer =
+        |variable: &&Variable| hearers.iter().all(|it| it.variable() == Some(variable));
     if let Some(only) = used.iter().copied().chain(bound).find(is_only_hearer) {
         return Some(Condition::Each(only.clone(), closed_except(Some(only))));
     }

@@ -48,6 +48,8 @@ pub(super) struct Batch<'a> {
     pub(super) unfoldable: bool,
     /// If the round number is not stored: the phases after which it starts again from zero.
     pub(super) period: usize,
+    /// Each configuration may use two threads.
+    pub(super) has_spare_thread: bool,
 }
 
 /// The result of one initial configuration, or the sum of several.
@@ -203,6 +205,7 @@ impl<'a> Batch<'a> {
             depth: None,
             unfoldable: false,
             period: 1,
+            has_spare_thread: false,
         }
     }
 
@@ -216,6 +219,7 @@ impl<'a> Batch<'a> {
         let a = self.machine.algorithm();
         let (n, total) = (cases[0].size.n, cases.iter().map(|case| case.inputs.len()).sum());
         let (done, stop) = (AtomicUsize::new(0), AtomicBool::new(false));
+        let batch = Batch { has_spare_thread: self.options.threads / 2 >= total, ..*self };
         let work = |kept: &mut Option<_>,
                     (case, inputs): (usize, Vec<Datum>)|
          -> Result<Option<Outcome>, CheckError> {
@@ -227,7 +231,7 @@ impl<'a> Batch<'a> {
             // Liveness needs every state.
             let has_liveness = self.options.liveness && !worker.phases.good.is_empty();
             let engine = if has_liveness { Engine::Rows } else { self.facts.engine };
-            let outcome = self.one(engine, size, &inputs, worker, fresh);
+            let outcome = batch.one(engine, size, &inputs, worker, fresh);
             if Contents::spoils_caches(&worker.stepper) {
                 *kept = None;
             }
@@ -320,8 +324,9 @@ impl<'a> Batch<'a> {
     ) -> Result<Option<Outcome>, CheckError> {
         let Worker { stepper, judge, phases } = worker;
         let a = self.machine.algorithm();
+        let alone = Batch { has_spare_thread: false, ..*self };
         let with =
-            |engine| self.one(engine, size, inputs, &mut self.worker(size, self.facts)?, true);
+            |engine| alone.one(engine, size, inputs, &mut self.worker(size, self.facts)?, true);
         let again = || with(engine);
         let rounds = size.phases * a.rounds.len();
         let Options { limit_states, hurry, goals_only, .. } = *self.options;
@@ -335,7 +340,15 @@ impl<'a> Batch<'a> {
         };
         let halted = |halt: Halt| too_large(a, size.n, halt);
         let mut outcome = self.empty(size);
-        let explored = match diagram::explore(engine, stepper, judge, &phases.any, inputs, reach) {
+        let explored = if self.has_spare_thread {
+            let task = diagram::Task { rules: &phases.any, inputs, reach };
+            let new_worker = || self.worker(size, self.facts).ok().map(|it| (it.stepper, it.judge));
+            diagram::explore_on_two_threads(engine, stepper, judge, task, &new_worker)
+        } else {
+            Some(diagram::explore(engine, stepper, judge, &phases.any, inputs, reach))
+        };
+        let Some(explored) = explored else { return again() };
+        let explored = match explored {
             Err(Halt::Function("init", _)) if let Some(violation) = show_init(stepper, inputs) => {
                 outcome.figures.configurations = 1;
                 return Ok(Some(outcome.ended_by(a, violation)));

@@ -71,4 +71,3 @@ fn period_of(e: &Expr) -> Option<usize> {
             .try_fold(1, |period, child| common_multiple(period, period_of(child)?)),
     }
 }
-

@@ -47,6 +47,21 @@ pub(crate) struct Locals {
     row: Vec<u32>,
 }
 
+/// How many states, and how many values of each word of a row, have been copied.
+#[derive(Default)]
+pub(crate) struct Counts {
+    parts: Vec<usize>,
+    rows: usize,
+}
+
+/// What came after some [`Counts`].
+pub(crate) struct Additions {
+    before: Counts,
+    names: Option<(&'static str, &'static [&'static str])>,
+    parts: Vec<Vec<Datum>>,
+    rows: Vec<u32>,
+}
+
 /// The classes of states that agree on some fields.
 struct Partition {
     /// The words of a row that these fields have.
@@ -125,6 +140,32 @@ impl Locals {
     /// How many states have a number.
     pub(crate) fn count(&self) -> usize {
         self.values.len()
+    }
+
+    /// What has been added since `counts`, which then include it.
+    pub(crate) fn additions(&self, counts: &mut Counts) -> Additions {
+        let parts = self.parts.iter().map(|part| part.values().len()).collect();
+        let mut before = std::mem::replace(counts, Counts { parts, rows: self.count() });
+        before.parts.resize(self.parts.len(), 0);
+
+        let parts = self.parts.iter().zip(&before.parts);
+        let parts = parts.map(|(part, known)| part.values()[*known..].to_vec()).collect();
+        let rows = (before.rows..self.count()).flat_map(|local| self.rows.row(local)).copied();
+        Additions { names: self.names, parts, rows: rows.collect(), before }
+    }
+
+    /// Adds the states of another table, all of whose earlier states it has.
+    pub(crate) fn add(&mut self, Additions { before, names, parts, rows }: Additions) {
+        assert_eq!(self.count(), before.rows, "a copy numbers no state by itself");
+        self.names = names;
+        for (part, values) in self.parts.iter_mut().zip(parts) {
+            values.into_iter().for_each(|value| _ = part.number(value));
+        }
+
+        for row in rows.chunks(self.row.len()) {
+            self.row.copy_from_slice(row);
+            self.insert_row();
+        }
     }
 
     /// The state with this number.

@@ -55,7 +55,10 @@ const COMMON: &[Rule] = &[
             "mailbox.from(ctx.coordinator()).and_then(|m| *m)",
         ],
     ),
-    ("action", &["p.a = @value;", "p.a = Some(ctx.phase());", "p.flag = @test`p;ctx`;", "p.a = None;"]),
+    (
+        "action",
+        &["p.a = @value;", "p.a = Some(ctx.phase());", "p.flag = @test`p;ctx`;", "p.a = None;"],
+    ),
     (
         "send",
         &[
@@ -123,11 +126,27 @@ const FIELDS: &[(&str, &str, &[&str], &[&str])] = &[
 
 /// Uses that show more than the order of phases, or that tell processes apart.
 const LEAKS: &[&[Rule]] = &[
-    &[("leak", &["$0.a.is_some_and(|t| t.number() == 2)", "$0.a.is_some_and(|t| t.number() % 2 == 1)"])],
+    &[(
+        "leak",
+        &["$0.a.is_some_and(|t| t.number() == 2)", "$0.a.is_some_and(|t| t.number() % 2 == 1)"],
+    )],
     &[("leak", &["$0.a.is_some_and(|t| t.number() + 2 == $1.phase().number())"])],
     &[("leak", &["$0.a.is_some_and(|t| t.is_first())", "$0.a.is_some_and(|t| !t.is_first())"])],
-    &[("leak", &["$0.a == Some(Phase::new(1))", "$0.a > Some(Phase::new(1))", "$1.phase() > Phase::new(3)"])],
-    &[("leak", &["$0.a == Some(Phase::new($1.n()))", "$0.a.map(|t| Phase::new(t.number() + 1)) == Some($1.phase())"])],
+    &[(
+        "leak",
+        &[
+            "$0.a == Some(Phase::new(1))",
+            "$0.a > Some(Phase::new(1))",
+            "$1.phase() > Phase::new(3)",
+        ],
+    )],
+    &[(
+        "leak",
+        &[
+            "$0.a == Some(Phase::new($1.n()))",
+            "$0.a.map(|t| Phase::new(t.number() + 1)) == Some($1.phase())",
+        ],
+    )],
     &[("leak", &["$1.phase().is_first()", "!$1.phase().is_first()"])],
     &[("leak", &["$1.phase().number() % 3 == 2", "$1.round() % 4 == 3"])],
     &[("leak", &["$1.phase().number() == 4", "$1.round() > 3"])],
@@ -135,8 +154,16 @@ const LEAKS: &[&[Rule]] = &[
     &[("leak", &["$1.coordinator() == Pid::new(0)", "$1.coordinator().index() + 1 == $1.n()"])],
     &[
         ("leak", &["$0.a.is_some()"]),
-        ("first", &["s.exists_phase(|t| s.exists(|i| s[i].a.is_some()) && s.forall(|i| Some(t) > s[i].a && t < s.phase()))"]),
-        ("first", &["s.exists_phase(|t| s.forall(|i| Some(t) < s[i].a && Some(t) != @other`s[i]`))"]),
+        (
+            "first",
+            &[
+                "s.exists_phase(|t| s.exists(|i| s[i].a.is_some()) && s.forall(|i| Some(t) > s[i].a && t < s.phase()))",
+            ],
+        ),
+        (
+            "first",
+            &["s.exists_phase(|t| s.forall(|i| Some(t) < s[i].a && Some(t) != @other`s[i]`))"],
+        ),
     ],
 ];
 
@@ -162,7 +189,7 @@ pub fn source(seed: u64) -> String {
     grammar.add(COMMON);
     grammar.add(&[("other", other), ("store", store), ("first", &["@situation"])]);
     if dice.percent(50) {
-        grammar.add(dice.one_of(LEAKS));
+        grammar.add(LEAKS[dice.below(LEAKS.len())]);
         grammar.add(LEAKING_TESTS);
     }
 
