@@ -137,7 +137,7 @@ fn race<'a>(
                 HEAD_START
             })
         }
-        Engine::Diagrams if is_eligible(stepper, judge, rules) => Some(0),
+        Engine::Diagrams | Engine::Closing if is_eligible(stepper, judge, rules) => Some(0),
         _ => None,
     };
     let mut race = Race { engine, task, turn_at, delegate, layers: None };
@@ -177,6 +177,10 @@ impl Race<'_> {
         judge: &mut Judge<'_>,
         rows: &Explored,
     ) -> Result<Option<Explored>, Halt> {
+        if self.engine == Engine::Closing && self.turn_at.is_none() {
+            return Err(Halt::States(0));
+        }
+
         let renamed = if stepper.renames_ids() { stepper.set.n } else { 0 };
         let spent = work::of_rows(rows.generated, rows.expanded, renamed);
         let Some(turn_at) = self.turn_at.as_mut().filter(|at| spent >= **at) else {
@@ -185,7 +189,7 @@ impl Race<'_> {
         *turn_at = spent.saturating_mul(GROWTH);
 
         let least = match self.engine {
-            Engine::Diagrams => u64::MAX,
+            Engine::Diagrams | Engine::Closing => u64::MAX,
             Engine::Faster | Engine::Rows => HEAD_START.max(spent / SHARE),
         };
         let allowance =
@@ -209,7 +213,13 @@ impl Race<'_> {
         };
 
         match layers.finish(stepper, judge, allowance) {
-            Ok(explored) => Ok(Some(explored)),
+            Ok(mut explored) => {
+                let summary = explored.summary.as_deref_mut().filter(|it| it.is_closed);
+                if let Some(summary) = summary.filter(|_| self.engine == Engine::Closing) {
+                    layers.list(stepper, &mut summary.sample)?;
+                }
+                Ok(Some(explored))
+            }
             Err(Stop::Allowance) => Ok(None),
             Err(Stop::Halt(halt)) => Err(halt),
             Err(Stop::NeedsRows) => {

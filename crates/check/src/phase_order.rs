@@ -45,6 +45,15 @@ pub(crate) struct PhaseOrder {
 impl PhaseOrder {
     /// `None` if no state stores a phase, or the analysis does not understand some use of one.
     pub(crate) fn of(typed: &Typed) -> Option<PhaseOrder> {
+        PhaseOrder::of_marks(typed, is_of_safety)
+    }
+
+    /// The same, if the functions of liveness count too.
+    pub(crate) fn with_liveness(typed: &Typed) -> Option<PhaseOrder> {
+        PhaseOrder::of_marks(typed, |kind| *kind != SpecKind::Resilience)
+    }
+
+    fn of_marks(typed: &Typed, counts: fn(&SpecKind) -> bool) -> Option<PhaseOrder> {
         let a = &typed.source;
         let has_phase = |sort: &Sort| sort.any(&|sort| *sort == Sort::Phase);
         // The checker chooses these values, and forged messages, by their numbers.
@@ -53,7 +62,10 @@ impl PhaseOrder {
             return None;
         }
 
-        let effects: Effects = safety_functions(typed).map(Function::effects).collect();
+        let specs = typed.specs.iter().filter(|spec| counts(&spec.kind)).map(|spec| &spec.function);
+        let functions = typed.round_functions().chain([&typed.init]).chain(&typed.halted);
+        let functions = Vec::from_iter(functions.chain(specs));
+        let effects: Effects = functions.iter().copied().map(Function::effects).collect();
         if effects.contains(Effects::NATIVE) {
             return None;
         }
@@ -64,7 +76,7 @@ impl PhaseOrder {
         if typed.init.effects().contains(Effects::PHASE) {
             order.pin(0);
         }
-        for body in typed.reachable(safety_functions(typed)) {
+        for body in typed.reachable(functions) {
             order.include(body)?;
         }
         Some(order)
@@ -115,9 +127,9 @@ impl PhaseOrder {
     }
 }
 
-/// The functions that a check of safety evaluates, except `coordinator`.
-fn safety_functions(typed: &Typed) -> impl Iterator<Item = &Function> {
-    let specs = typed.specs.iter().filter(|spec| match spec.kind {
+/// Whether a check of safety may evaluate a function with this mark on its states.
+fn is_of_safety(kind: &SpecKind) -> bool {
+    match kind {
         SpecKind::Initial
         | SpecKind::Safety
         | SpecKind::Property
@@ -133,9 +145,7 @@ fn safety_functions(typed: &Typed) -> impl Iterator<Item = &Function> {
         | SpecKind::TerminationOfEach
         | SpecKind::Fair { .. }
         | SpecKind::Rank { .. } => false,
-    });
-    let of_processes = typed.round_functions().chain([&typed.init]).chain(&typed.halted);
-    of_processes.chain(specs.map(|spec| &spec.function))
+    }
 }
 
 /// Whether the coordinator rotates, or else is constant; `None` if it may be neither.

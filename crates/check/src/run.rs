@@ -3,6 +3,7 @@
 mod assemble;
 mod batch;
 pub(crate) mod cases;
+mod closure;
 mod contents;
 mod covered;
 pub mod engines;

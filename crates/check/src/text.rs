@@ -58,6 +58,8 @@ pub(crate) enum Engine {
     Diagrams,
     /// The one that needs less work.
     Faster,
+    /// Only decision diagrams, which also list their states if no new one appears.
+    Closing,
 }
 
 /// What restricts the renaming of processes.
@@ -95,7 +97,7 @@ pub struct Facts {
     /// A result is reused for all states that agree on what the function reads. Only
     /// `--no-reduction` switches this off.
     pub shares_results: bool,
-    /// Only tests and `--no-reduction` choose one.
+    /// Only tests, `--no-reduction` and a search for a fixpoint choose one.
     pub(crate) engine: Engine,
     /// The systems that fill the roles. A check sets them, because they depend on its options.
     pub(crate) sizes: Arc<Sizes>,

@@ -101,7 +101,7 @@ impl Delegate {
         let job = Job {
             subject,
             spec,
-            allowance: tools.effort.allowance(),
+            allowance: tools.effort.allowance_for_claims(),
             numbers: tools.stepper.numbers_after(&mut self.copied),
             start: tools.start.clone(),
             firsts: tools.firsts.clone(),

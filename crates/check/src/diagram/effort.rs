@@ -23,6 +23,9 @@ pub(crate) const RENAMING: u64 = 2_000;
 /// What counts as one successor in a [budget](crate::explore::Budget).
 pub(crate) const SUCCESSOR: u64 = 500;
 
+/// Claims may take so many times the work that the images may. Beyond that, a second thread gives up.
+const CLAIMS_PER_IMAGE: u64 = 3;
+
 /// The work between two looks at the signals.
 const POLL_INTERVAL: u64 = 100 * SUCCESSOR;
 
@@ -61,14 +64,15 @@ impl<'a> Effort<'a> {
         self.allowance = allowance.max(self.spent);
     }
 
-    pub(crate) fn allowance(&self) -> u64 {
-        self.allowance
+    /// The most work for claims, if this is the account of the images.
+    pub(crate) fn allowance_for_claims(&self) -> u64 {
+        self.allowance.saturating_mul(CLAIMS_PER_IMAGE)
     }
 
-    /// Another account with the same limits, which continues from the work that was `spent`.
-    pub(crate) fn apart(&self, spent: u64) -> Effort<'a> {
+    /// The account of the claims, which continues from the work that was `spent` on them.
+    pub(crate) fn for_claims(&self, spent: u64) -> Effort<'a> {
         let mut other = Effort::new(self.signals, self.reach, spent);
-        other.allow(self.allowance);
+        other.allow(self.allowance_for_claims());
         other
     }
 

@@ -65,7 +65,7 @@ impl Judging<'_> {
         tools: &mut Tools<'_, '_, '_>,
         judge: impl FnOnce(&mut Tools<'_, '_, '_>) -> T,
     ) -> T {
-        let own = tools.effort.apart(self.spent);
+        let own = tools.effort.for_claims(self.spent);
         let of_images = std::mem::replace(&mut tools.effort, own);
         let result = judge(tools);
         self.spent = std::mem::replace(&mut tools.effort, of_images).spent();
@@ -170,6 +170,32 @@ impl<'a> Layers<'a> {
         // After a signal, steps are cut short.
         Halt::poll(stepper).map_err(Stop::Halt)?;
         self.result(stepper)
+    }
+
+    /// Adds the states of all layers to `all`.
+    pub(crate) fn list(&self, stepper: &mut Stepper<'_>, all: &mut Explored) -> Result<(), Halt> {
+        let count = self.counts.iter().copied().fold(0, u128::saturating_add);
+        if count > self.task.reach.states.into() {
+            return Err(Halt::States(self.task.reach.states));
+        }
+
+        let (mut row, mut canonical) = (self.start.clone(), self.start.clone());
+        for layer in &self.layers {
+            row[stepper.set.n] = layer.round as u32;
+            let add = &mut |row: &[u32]| {
+                Halt::poll(stepper).map_err(Stop::Halt)?;
+                canonical.copy_from_slice(row);
+                let result = stepper.canonical(&mut canonical);
+                result.map_err(|why| Stop::Halt(Halt::Function("coordinator", why)))?;
+                all.states.insert(&canonical);
+                Ok(false)
+            };
+            if let Err(Stop::Halt(halt)) = layer.set.any(&mut row, add) {
+                return Err(halt);
+            }
+        }
+        all.expanded = all.states.len();
+        Ok(())
     }
 
     fn search(

@@ -5,6 +5,7 @@
 //! one row of the report.
 
 use super::cases::{Case, Size};
+use super::closure;
 use super::contents::{Contents, Ending};
 use super::shown::{panicking, show_found, show_init};
 use super::sighting::Sightings;
@@ -230,7 +231,8 @@ impl<'a> Batch<'a> {
             };
             // Liveness needs every state.
             let has_liveness = self.options.liveness && !worker.phases.good.is_empty();
-            let engine = if has_liveness { Engine::Rows } else { self.facts.engine };
+            let needs_rows = has_liveness && self.facts.engine != Engine::Closing;
+            let engine = if needs_rows { Engine::Rows } else { self.facts.engine };
             let outcome = batch.one(engine, size, &inputs, worker, fresh);
             if Contents::spoils_caches(&worker.stepper) {
                 *kept = None;
@@ -380,6 +382,8 @@ impl<'a> Batch<'a> {
             outcome.sightings =
                 Sightings::of(size, stepper, &phases.any, &explored).map_err(halted)?;
         }
+        let is_closing = engine == Engine::Closing && explored.found.is_empty();
+        let listed = if is_closing { closure::all_states(a, &explored)? } else { &explored };
         if !explored.found.is_empty() {
             // Liveness is not checked here, and the states after a stuck step are missing.
             let stuck = explored.found.iter().any(|found| matches!(found.what, Broken::Stuck(..)));
@@ -391,7 +395,8 @@ impl<'a> Batch<'a> {
         } else if self.options.liveness && !phases.good.is_empty() {
             let reach =
                 live::Reach { rounds, patience: 0, ladder: !goals_only, ready: !goals_only };
-            let live = match Liveness::of(stepper, judge, phases, &explored, reach) {
+            let live = match Liveness::of(stepper, judge, phases, listed, reach) {
+                live if is_closing => closure::confirmed(a, live.ok())?,
                 Err(Halt::Spec(..)) if !fresh => return again(),
                 Err(Halt::Spec(spec, why))
                     if let Some(found) = panicking(stepper, &explored, spec, &why) =>
@@ -405,12 +410,12 @@ impl<'a> Batch<'a> {
             if !fresh && live.failures.iter().any(|failure| failure.certain || goals_only) {
                 return again();
             }
-            self.conclude(size, worker, &explored, live, &mut outcome)?;
+            self.conclude(size, worker, listed, live, &mut outcome)?;
         }
 
         if !goals_only && (outcome.violations.is_empty() || !self.options.hurry) {
             let ending = outcome.ending(&worker.phases);
-            match Contents::of(&mut worker.stepper, &worker.phases, &explored, ending) {
+            match Contents::of(&mut worker.stepper, &worker.phases, listed, ending) {
                 Some(contents) => outcome.contents = contents,
                 None if outcome.violations.is_empty() => return with(Engine::Rows),
                 // The violation must not wait for many rows, so the other claims may stay unknown.

@@ -79,7 +79,6 @@ const COMMON: &[Rule] = &[
             "s.exists(|i| s[i].a.is_some() && s[i].a < s[s.coordinator()].a && @test`s[i];s`)",
             "s.exists(|i| s[i].a != s.initially(i).a && @test`s[i];s`)",
             "s.exists_phase(|t| s.exists(|i| s[i].a >= Some(t) && @other`s[i]` < Some(t) && @test`s[i];s`))",
-            "s.exists_value(|t: &Phase| s.exists(|i| Some(*t) < s[i].a && Some(*t) > @other`s[i]`))",
         ],
     ),
     (
@@ -91,6 +90,12 @@ const COMMON: &[Rule] = &[
         ],
     ),
 ];
+
+/// The reader refuses this quantifier beside late messages and restarts.
+const OCCURRING: &[Rule] = &[(
+    "situation",
+    &["s.exists_value(|t: &Phase| s.exists(|i| Some(*t) < s[i].a && Some(*t) > @other`s[i]`))"],
+)];
 
 /// The second field: its declaration, its initial value, how it is read and how it stores `$0`.
 const FIELDS: &[(&str, &str, &[&str], &[&str])] = &[
@@ -194,6 +199,9 @@ pub fn source(seed: u64) -> String {
     }
 
     let process = if dice.percent(30) { dice.one_of(PROCESS) } else { "" };
+    if process.is_empty() {
+        grammar.add(OCCURRING);
+    }
     let names: &[&str] = if dice.percent(25) { &["A", "B"] } else { &["A"] };
     let rounds: String = names.iter().map(|name| round(name)).collect();
     let predicate = match dice.percent(15) {

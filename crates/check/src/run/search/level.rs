@@ -10,6 +10,7 @@ use crate::options::{CheckError, Options};
 use crate::requirement::{Reason, is_liveness};
 use crate::run::batch::Batch;
 use crate::run::cases::admissible;
+use crate::run::closure::{self, closing_facts};
 use crate::run::period::{folded_facts, period};
 use crate::run::{Monitor, Sweep, stages};
 use crate::work::{Meter, Metered};
@@ -60,6 +61,7 @@ pub(super) fn level(
         batch,
         foldable(batch, n).map(|period| (period, folded_facts(batch.facts, period))),
     );
+    let closing = (depth == Depth::Fixpoint).then(|| closing_facts(batch)).flatten();
     if cap.is_some() {
         (batch.machine, batch.signals, options.threads) =
             (&metered, Signals { meter: Some(&meter), ..outer }, 1);
@@ -71,6 +73,9 @@ pub(super) fn level(
             (batch.depth, options.liveness) = (Some((phases * a.rounds.len()) as u32), false)
         }
         (Depth::Fixpoint, Some((period, facts))) => (batch.period, batch.facts) = (*period, facts),
+        (Depth::Fixpoint, None) if let Some(facts) = &closing => {
+            (batch.facts, options.phases) = (facts, Some(closure::PHASES))
+        }
         (Depth::Fixpoint, None) => assert!(
             !batch.facts.uses_round,
             "a fixpoint is planned only if the round number is bounded"

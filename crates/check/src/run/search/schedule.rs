@@ -18,6 +18,7 @@ use super::{End, Event, Origin, Search, Strategies, guidance};
 use crate::limits::{Cause, Signals};
 use crate::options::CheckError;
 use crate::run::batch::Batch;
+use crate::run::closure::closing_facts;
 use crate::run::{Monitor, smallest_of_each};
 use crate::scope::Scope;
 use crate::violation::Violation;
@@ -518,18 +519,28 @@ impl<'a> Schedule<'a> {
         if k + 1 < self.full_tracks().len() {
             self.offer_fixpoint(k + 1);
         }
+        if extent == Extent::Safety && depth == Depth::Fixpoint {
+            self.offer_fixpoint(self.full_tracks().partition_point(|track| track.n < n));
+        }
     }
 
-    /// A fixpoint is tried only if the next smaller size has one.
+    /// A fixpoint is tried only if the next smaller size has one. One by ranks also waits until safety
+    /// alone has one.
     fn offer_fixpoint(&mut self, k: usize) {
         let n = self.tracks[k].n;
         let smaller = self.full_tracks().iter().rfind(|track| track.n < n);
         let is_next = smaller.is_none_or(|smaller| smaller.ladder.is_closed());
+
+        let mut narrower = self.tracks.iter().filter(|it| it.n == n && it.extent == Extent::Safety);
+        let has_ranks = self.tracks[k].is_full()
+            && narrower.all(|track| track.ladder.is_closed())
+            && closing_facts(self.batch).is_some();
+
         let ladder = &mut self.tracks[k].ladder;
         if is_next
             && ladder.has_base()
             && self.search.max_phases.is_none()
-            && foldable(self.batch, n).is_some()
+            && (has_ranks || foldable(self.batch, n).is_some())
         {
             ladder.offer(Plan { depth: Depth::Fixpoint, estimate: ladder.spent / 4 });
         }
