@@ -8,7 +8,7 @@ Usage: $0 [--only TOOL] [--model MODEL] HEARDOF [TLA2TOOLS_JAR]
 
 Runs each tool with one thread, and prints its states, its CPU time (user and
 system) and its peak resident memory. It fails if a tool reports an error, or
-counts other states without symmetry than the others do.
+counts other states without a reduction than the others do.
 
 TOOL is check, check-no-reduction, stateright or tlc. MODEL is Redlock, Raft,
 LastVoting or ReplicatedLog. TLC runs only if its jar file is given. The script
@@ -99,6 +99,12 @@ check() {
     fi
 }
 
+# The same without the run that has no reduction.
+reduced() {
+    is_selected check || return 0
+    only=check check "$@"
+}
+
 # A check that runs on decision diagrams, which count all states.
 diagrams() {
     is_selected check || return 0
@@ -106,12 +112,12 @@ diagrams() {
         "$heardof" check "$file" --phases "$phases" --threads 1 --json "$@"
 }
 
-# stateright symmetry|exact [FLAG]
+# stateright symmetry|exact [FLAG..]
 stateright() {
     is_selected stateright || return 0
     local command=("$target/release/${module,}-stateright" "$phases")
     [[ $module != Raft ]] || command+=("$values")
-    measure "Stateright${2:+ $2}" "$1" 'holds: ([0-9]+) states' "${command[@]}" "${@:2}"
+    measure "Stateright${2:+ ${*:2}}" "$1" 'holds: ([0-9]+) states' "${command[@]}" "${@:2}"
 }
 
 # tlc symmetry|exact
@@ -163,6 +169,13 @@ model Raft raft.rs 3 7 1 1916411
 check --no-liveness
 stateright exact
 stateright symmetry --symmetry
+stateright symmetry --reset --symmetry
+
+# Without a reduction, `check` would take minutes here.
+model Raft raft.rs 3 8 1 0
+reduced --no-liveness
+stateright symmetry --symmetry
+stateright symmetry --reset --symmetry
 
 model LastVoting last_voting.rs 3 2 2 11214
 check
@@ -170,8 +183,13 @@ tlc exact
 
 model LastVoting last_voting.rs 4 2 2 95354
 check
+stateright exact
 tlc exact
 tlc symmetry
+
+model LastVoting last_voting.rs 4 5 2 0
+reduced
+stateright symmetry --symmetry
 
 model ReplicatedLog replicated_log.rs 4 2 2 27840
 check

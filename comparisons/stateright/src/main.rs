@@ -14,11 +14,12 @@ use stateright::{Checker, Model};
 use std::process::ExitCode;
 
 const USAGE: &str = "\
-usage: raft-stateright PHASES VALUES [--assignments] [--symmetry | --bfs]
+usage: raft-stateright PHASES VALUES [--assignments | --reset] [--symmetry | --bfs]
 
   PHASES         1 to 8
   VALUES         the number of different commands, 1 or 2
   --assignments  one action for each heard-of assignment, not for each distinct outcome
+  --reset        clears `voted` and `pending` after their last use in a phase
   --symmetry     renames the processes that coordinate none of the remaining phases
   --bfs          searches breadth-first, for which Stateright has no symmetry reduction
 
@@ -56,6 +57,7 @@ fn parse(arguments: &[&str]) -> Option<(Raft, Search)> {
 
     let (encoding, flags) = match flags {
         ["--assignments", rest @ ..] => (Encoding::Assignments, rest),
+        ["--reset", rest @ ..] => (Encoding::OutcomesWithoutDeadFields, rest),
         _ => (Encoding::Outcomes, flags),
     };
     let search = match flags {

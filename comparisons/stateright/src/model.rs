@@ -2,7 +2,7 @@
 //!
 //! Example: `Raft { phases: 2, values: 1, encoding: Encoding::Outcomes }` has 2 224 states.
 
-use crate::raft::{N, Pids, Process, System};
+use crate::raft::{N, Pids, Process, Round, System};
 use crate::safety;
 use stateright::{Model, Property};
 use std::array;
@@ -20,13 +20,15 @@ pub struct Raft {
     pub encoding: Encoding,
 }
 
-/// What one action stands for. Both encodings reach the same states.
+/// What one action stands for. Only the last encoding reaches other states.
 #[derive(Clone, Copy)]
 pub enum Encoding {
     /// One combination of the distinct outcomes of the processes.
     Outcomes,
     /// One heard-of assignment, with one request of the coordinator.
     Assignments,
+    /// As `Outcomes`, but the fields that safety no longer reads in a phase are reset.
+    OutcomesWithoutDeadFields,
 }
 
 #[derive(Clone, PartialEq, Debug)]
@@ -151,12 +153,19 @@ impl Model for Raft {
             return;
         }
         match self.encoding {
-            Encoding::Outcomes => self.push_outcomes(&state.system, actions),
+            Encoding::Outcomes | Encoding::OutcomesWithoutDeadFields => {
+                self.push_outcomes(&state.system, actions)
+            }
             Encoding::Assignments => self.push_assignments(&state.system, actions),
         }
     }
 
-    fn next_state(&self, state: &State, processes: Self::Action) -> Option<State> {
+    fn next_state(&self, state: &State, mut processes: Self::Action) -> Option<State> {
+        if let (Encoding::OutcomesWithoutDeadFields, Round::Vote) =
+            (self.encoding, state.system.round)
+        {
+            processes = processes.map(|p| Process { voted: false, pending: None, ..p });
+        }
         let system = state.system.advance(processes);
         let violated_by_step = safety::violated_by(&state.system, &system);
         Some(State { system, phases: self.phases, violated_by_step })

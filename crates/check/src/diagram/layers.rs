@@ -334,8 +334,9 @@ impl<'a> Layers<'a> {
                 Moves::new(tools.stepper, rule, round, &self.last().words, open.clone());
             let all = successors(tools, &mut moves, &self.last().set)?;
 
-            if let Some(target) =
-                with_word(&all, &|word| word == STUCK).filter(|_| !self.is_stuck())
+            if moves.has_marks()
+                && !self.is_stuck()
+                && let Some(target) = with_word(&all, &|word| word == STUCK)
             {
                 let words = predecessor(tools, &mut moves, &self.last().set, &target)?;
                 self.record_stuck(tools, tools.row(&words, round))?;
@@ -343,7 +344,8 @@ impl<'a> Layers<'a> {
 
             let whole = all.map(&|_, word| (word != STUCK).then_some(word), &mut tools.effort)?;
             let next = self.claims.admitted(tools, whole, tools.stepper.next_round(round))?;
-            let Some(target) = with_word(&next, &|word| word & VIOLATES != 0) else {
+            let marked = moves.has_marks().then(|| with_word(&next, &|word| word & VIOLATES != 0));
+            let Some(target) = marked.flatten() else {
                 self.judge_steps(tools, &mut moves, relating)?;
                 self.sample_events(tools, &moves);
                 return Ok(Some(next).filter(|_| !self.is_cut_short()));

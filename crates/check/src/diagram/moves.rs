@@ -90,6 +90,8 @@ pub(crate) struct Moves<'a> {
     applied: FastMap<[u32; 2], List>,
     /// The processes, each with a word in which a restart changes more than ghost fields.
     restarts: BTreeSet<(usize, u32)>,
+    /// Some outcome is stuck, or violates a property.
+    has_marks: bool,
     /// Only limits can react to a restart.
     limited: Option<Extension>,
 }
@@ -115,14 +117,16 @@ impl<'a> Moves<'a> {
             results: FastMap::default(),
             applied: FastMap::default(),
             restarts: BTreeSet::new(),
+            has_marks: false,
             limited: extension.filter(|it| !it.limits().is_empty()),
         };
 
         let mut sendings = vec![];
         let mut listens = vec![false; words.len()];
         for (p, words) in words.iter().enumerate() {
+            let mut deafness = FastMap::default();
             for word in words.iter().copied() {
-                for (messages, activity) in moves.sendings(stepper, p, word) {
+                for (messages, activity) in moves.sendings(stepper, (p, word), &mut deafness) {
                     listens[p] |= !rule.rule.is_trivial() || matches!(activity, Activity::Runs(_));
                     sendings.push((p, word, messages, activity));
                 }
@@ -143,13 +147,15 @@ impl<'a> Moves<'a> {
         moves
     }
 
+    /// `deafness` has what is known of this process, by representative and draws.
     fn sendings(
         &self,
         stepper: &mut Stepper<'_>,
-        p: usize,
-        word: u32,
+        (p, word): (usize, u32),
+        deafness: &mut FastMap<(u32, Draws), bool>,
     ) -> Vec<(Vec<u32>, Activity)> {
         let n = stepper.set.n;
+        let representative = stepper.seat_representative(self.round % stepper.rounds, word);
         let mut single = Single::new(stepper, self.rule, self.round, p);
         match single.sendings(word) {
             Err(_) => vec![(vec![0; n], Activity::IsStuck)],
@@ -157,7 +163,8 @@ impl<'a> Moves<'a> {
             Ok(None) if self.rule.rule.is_trivial() => vec![(vec![0; n], Activity::HasHalted)],
             Ok(None) => vec![(vec![HALTED; n], Activity::HasHalted)],
             Ok(Some(all)) => Vec::from_iter(all.into_iter().map(|(messages, draws)| {
-                let is_deaf = single.is_deaf(word, draws);
+                let known = deafness.entry((representative, draws));
+                let is_deaf = *known.or_insert_with(|| single.is_deaf(word, draws));
                 let activity = if is_deaf { Activity::IsDeaf } else { Activity::Runs };
                 (messages.to_vec(), activity(draws))
             })),
@@ -173,6 +180,11 @@ impl<'a> Moves<'a> {
     #[inline]
     pub(crate) fn messages(&self, way: u32) -> List {
         self.ways[way as usize].messages
+    }
+
+    /// Whether some outcome so far is [`STUCK`], or has the mark [`VIOLATES`].
+    pub(crate) fn has_marks(&self) -> bool {
+        self.has_marks
     }
 
     /// Each process, with the words in which its restart was found to change more than ghost fields.
@@ -251,6 +263,7 @@ impl<'a> Moves<'a> {
             self.mark_violations(tools, (p, word), &mut outcomes);
         }
 
+        self.has_marks |= outcomes.iter().any(|word| word & VIOLATES != 0);
         let outcomes = self.lists.number(&outcomes);
         self.applied.insert([results, way], outcomes);
         outcomes
