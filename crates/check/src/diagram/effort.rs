@@ -17,8 +17,14 @@ pub(crate) const NODE: u64 = 100;
 /// Judging one combination of classes, if its verdict is cached.
 pub(crate) const ROW: u64 = 150;
 
+/// Listing and renaming the phases in the state of one process.
+pub(crate) const RENAMING: u64 = 2_000;
+
 /// What counts as one successor in a [budget](crate::explore::Budget).
 pub(crate) const SUCCESSOR: u64 = 500;
+
+/// Claims may take so many times the work that the images may. Beyond that, a second thread gives up.
+const CLAIMS_PER_IMAGE: u64 = 3;
 
 /// The work between two looks at the signals.
 const POLL_INTERVAL: u64 = 100 * SUCCESSOR;
@@ -56,6 +62,18 @@ impl<'a> Effort<'a> {
     /// Sets the most work, including that so far.
     pub(crate) fn allow(&mut self, allowance: u64) {
         self.allowance = allowance.max(self.spent);
+    }
+
+    /// The most work for claims, if this is the account of the images.
+    pub(crate) fn allowance_for_claims(&self) -> u64 {
+        self.allowance.saturating_mul(CLAIMS_PER_IMAGE)
+    }
+
+    /// The account of the claims, which continues from the work that was `spent` on them.
+    pub(crate) fn for_claims(&self, spent: u64) -> Effort<'a> {
+        let mut other = Effort::new(self.signals, self.reach, spent);
+        other.allow(self.allowance_for_claims());
+        other
     }
 
     /// The work so far. A step that exceeds the allowance counts exactly up to it.

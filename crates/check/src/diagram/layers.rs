@@ -4,10 +4,13 @@
 //! A step that is stopped leaves the search as it was before, so that it can continue later.
 
 use super::claims::{Claims, Layer};
+use super::delegate::{Delegate, Subject};
 use super::effort::{self, Effort, Stop};
 use super::image::{predecessor, successors};
 use super::moves::{Moves, Tools, VIOLATES};
+use super::ranks::Ranks;
 use super::set::{Diagram, Keep};
+use super::steps::{Steps, real_step};
 use crate::explore::{Broken, Explored, Found, Halt, Reach, Summary};
 use crate::joint::{Numbered, Trouble};
 use crate::judge::Judge;
@@ -15,6 +18,7 @@ use crate::step::{STUCK, Stepper};
 use heardof_core::Datum;
 use heardof_core::ir::adversary::Extension;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// For each process, so many layers add a row with one of its restarts to the sample.
 const SAMPLED_RESTARTS: usize = 3;
@@ -45,19 +49,46 @@ enum Sought {
     Example(usize),
 }
 
+/// Properties, invariants and lemmas that are judged apart from the images. Their work has its own
+/// account, so the search takes the same course if another thread does it.
+#[derive(Default)]
+struct Judging<'a> {
+    delegate: Option<&'a mut Delegate>,
+    /// By number of layers: the claims that are done with the last one.
+    done: BTreeSet<(usize, usize)>,
+    spent: u64,
+}
+
+impl Judging<'_> {
+    fn run<T>(
+        &mut self,
+        tools: &mut Tools<'_, '_, '_>,
+        judge: impl FnOnce(&mut Tools<'_, '_, '_>) -> T,
+    ) -> T {
+        let own = tools.effort.for_claims(self.spent);
+        let of_images = std::mem::replace(&mut tools.effort, own);
+        let result = judge(tools);
+        self.spent = std::mem::replace(&mut tools.effort, of_images).spent();
+        result
+    }
+}
+
 /// A search that has begun.
 pub(crate) struct Layers<'a> {
     task: Task<'a>,
     start: Vec<u32>,
     firsts: Vec<u32>,
-    layers: Vec<Layer>,
+    layers: Vec<Arc<Layer>>,
     /// The number of states of each layer.
     counts: Vec<u128>,
     /// By round, if rounds recur: the states of all layers.
     seen: BTreeMap<usize, Diagram>,
+    /// If rounds do not recur, but phases are stored by rank.
+    ranks: Option<Ranks>,
     /// How many layers have been expanded.
     expanded: usize,
     claims: Claims,
+    judging: Judging<'a>,
     findings: Vec<Finding>,
     examined: BTreeSet<usize>,
     /// Rows that show what the runs contain.
@@ -77,11 +108,11 @@ pub(crate) fn states_by_layer(
     inputs: &[Datum],
     reach: Reach<'_>,
 ) -> Option<Vec<Vec<Vec<u32>>>> {
-    let mut search = Layers::new(stepper, Task { rules, inputs, reach }).ok()?;
+    let mut search = Layers::new(stepper, Task { rules, inputs, reach }, None).ok()?;
     judge.begin(stepper.set.facts, &search.firsts, 0);
     search.finish(stepper, judge, &|_| u64::MAX).ok().filter(|_| !search.is_stuck())?;
 
-    let rows = |layer: &Layer| {
+    let rows = |layer: &Arc<Layer>| {
         let mut rows = vec![];
         let keep = &mut |row: &[u32]| {
             rows.push(row.to_vec());
@@ -93,7 +124,11 @@ pub(crate) fn states_by_layer(
 }
 
 impl<'a> Layers<'a> {
-    pub(crate) fn new(stepper: &mut Stepper<'_>, task: Task<'a>) -> Result<Layers<'a>, Halt> {
+    pub(crate) fn new(
+        stepper: &mut Stepper<'_>,
+        task: Task<'a>,
+        delegate: Option<&'a mut Delegate>,
+    ) -> Result<Layers<'a>, Halt> {
         let (start, firsts) =
             stepper.start(task.inputs).map_err(|why| Halt::Function("init", why))?;
         Ok(Layers {
@@ -104,8 +139,10 @@ impl<'a> Layers<'a> {
             layers: vec![],
             counts: vec![],
             seen: BTreeMap::new(),
+            ranks: Ranks::new(stepper),
             expanded: 0,
             claims: Claims::default(),
+            judging: Judging { delegate, ..Judging::default() },
             findings: vec![],
             examined: BTreeSet::new(),
             restarts: vec![0; stepper.set.n],
@@ -133,6 +170,32 @@ impl<'a> Layers<'a> {
         // After a signal, steps are cut short.
         Halt::poll(stepper).map_err(Stop::Halt)?;
         self.result(stepper)
+    }
+
+    /// Adds the states of all layers to `all`.
+    pub(crate) fn list(&self, stepper: &mut Stepper<'_>, all: &mut Explored) -> Result<(), Halt> {
+        let count = self.counts.iter().copied().fold(0, u128::saturating_add);
+        if count > self.task.reach.states.into() {
+            return Err(Halt::States(self.task.reach.states));
+        }
+
+        let (mut row, mut canonical) = (self.start.clone(), self.start.clone());
+        for layer in &self.layers {
+            row[stepper.set.n] = layer.round as u32;
+            let add = &mut |row: &[u32]| {
+                Halt::poll(stepper).map_err(Stop::Halt)?;
+                canonical.copy_from_slice(row);
+                let result = stepper.canonical(&mut canonical);
+                result.map_err(|why| Stop::Halt(Halt::Function("coordinator", why)))?;
+                all.states.insert(&canonical);
+                Ok(false)
+            };
+            if let Err(Stop::Halt(halt)) = layer.set.any(&mut row, add) {
+                return Err(halt);
+            }
+        }
+        all.expanded = all.states.len();
+        Ok(())
     }
 
     fn search(
@@ -171,6 +234,12 @@ impl<'a> Layers<'a> {
         self.findings.iter().any(|finding| finding.what == *what)
     }
 
+    /// Whether the function `spec` has still to be judged on the last layer.
+    fn is_open(&self, spec: usize, what: &Sought) -> bool {
+        let is_done = self.judging.done.contains(&(self.layers.len(), spec));
+        !is_done && !self.has_found(what) && !self.is_cut_short()
+    }
+
     fn is_stuck(&self) -> bool {
         self.findings.iter().any(|it| matches!(it.what, Sought::Violation(Broken::Stuck(..))))
     }
@@ -189,18 +258,22 @@ impl<'a> Layers<'a> {
     ) -> Result<(), Stop> {
         let effort = &mut tools.effort;
         let stored = self.layers.iter().map(|layer| &layer.set).chain(self.seen.values());
-        effort.hold(stored.map(Diagram::size).sum())?;
+        effort.hold(stored.map(Diagram::size).chain(self.ranks.iter().map(Ranks::size)).sum())?;
 
         if !tools.stepper.set.facts.uses_round {
             let none = Diagram::of_rows(&[], 1, effort)?;
             let seen = self.seen.get(&round).unwrap_or(&none);
             set = set.select(Keep::Others, seen, &|_, word| word, effort)?;
             self.seen.insert(round, seen.union(&set, effort)?);
+        } else if let Some(ranks) = &mut self.ranks
+            && round.is_multiple_of(tools.stepper.rounds)
+        {
+            set = ranks.reduced(tools, set, round / tools.stepper.rounds)?;
         }
 
         if !set.is_empty() {
             self.counts.push(set.count());
-            self.layers.push(Layer { words: set.words(), set, round });
+            self.layers.push(Arc::new(Layer { words: set.words(), set, round }));
         }
         Ok(())
     }
@@ -220,19 +293,25 @@ impl<'a> Layers<'a> {
             let is_example = what == Sought::Example(spec);
             let was_judged = self.layers.len() > 1 && (is_example || due_before.contains(&spec));
             let is_settled = was_judged && !tools.judge.may_change_before(tools.stepper, spec, k);
-            if is_settled || self.has_found(&what) || self.is_cut_short() {
+            if is_settled || !self.is_open(spec, &what) {
                 continue;
             }
 
             let layer = &self.layers[self.layers.len() - 1];
-            let found = match is_example {
-                true => self.claims.example(tools, layer, spec)?,
-                false => self.claims.violation(tools, layer, spec)?,
+            let found = match &mut self.judging.delegate {
+                _ if is_example => self.claims.example(tools, layer, spec)?,
+                Some(other) => {
+                    other.submit(tools, spec, Subject::States(layer.clone())).map(|()| None)?
+                }
+                None => {
+                    self.judging.run(tools, |tools| self.claims.violation(tools, layer, spec))?
+                }
             };
             if let Some(row) = found {
-                let path = self.path_to(tools, row)?;
+                let path = self.path_to(tools, row, None)?;
                 self.findings.push(Finding { what, path, step_to: None });
             }
+            self.judging.done.insert((self.layers.len(), spec));
         }
         Ok(())
     }
@@ -243,6 +322,8 @@ impl<'a> Layers<'a> {
         let k = round % tools.stepper.rounds;
         let due = tools.judge.step_properties(k, !self.task.reach.goals_only);
         self.examined.extend(&due);
+        let (due, relating): (Vec<_>, Vec<_>) =
+            due.into_iter().partition(|spec| tools.judge.steps(vec![*spec]).are_local);
 
         // A mark does not say which property fails, so each finding needs another image.
         while !self.is_cut_short() {
@@ -253,8 +334,9 @@ impl<'a> Layers<'a> {
                 Moves::new(tools.stepper, rule, round, &self.last().words, open.clone());
             let all = successors(tools, &mut moves, &self.last().set)?;
 
-            if let Some(target) =
-                with_word(&all, &|word| word == STUCK).filter(|_| !self.is_stuck())
+            if moves.has_marks()
+                && !self.is_stuck()
+                && let Some(target) = with_word(&all, &|word| word == STUCK)
             {
                 let words = predecessor(tools, &mut moves, &self.last().set, &target)?;
                 self.record_stuck(tools, tools.row(&words, round))?;
@@ -262,7 +344,9 @@ impl<'a> Layers<'a> {
 
             let whole = all.map(&|_, word| (word != STUCK).then_some(word), &mut tools.effort)?;
             let next = self.claims.admitted(tools, whole, tools.stepper.next_round(round))?;
-            let Some(target) = with_word(&next, &|word| word & VIOLATES != 0) else {
+            let marked = moves.has_marks().then(|| with_word(&next, &|word| word & VIOLATES != 0));
+            let Some(target) = marked.flatten() else {
+                self.judge_steps(tools, &mut moves, relating)?;
                 self.sample_events(tools, &moves);
                 return Ok(Some(next).filter(|_| !self.is_cut_short()));
             };
@@ -275,6 +359,38 @@ impl<'a> Layers<'a> {
         Ok(None)
     }
 
+    /// Looks for violations of `specs`, which relate the steps of several processes.
+    fn judge_steps(
+        &mut self,
+        tools: &mut Tools<'_, '_, '_>,
+        moves: &mut Moves<'_>,
+        specs: Vec<usize>,
+    ) -> Result<(), Stop> {
+        let Tools { stepper, judge, .. } = tools;
+        let k = self.last().round % stepper.rounds;
+        let before = (k + stepper.rounds - 1) % stepper.rounds;
+        let mut judged = judge.step_properties(before, !self.task.reach.goals_only);
+        judged.retain(|_| self.layers.len() > 1);
+
+        for spec in judge.steps_after(stepper, k, &judge.steps(judged), &judge.steps(specs)).specs {
+            if !self.is_open(spec, &Sought::Violation(Broken::Spec(spec))) {
+                continue;
+            }
+
+            let steps = Steps::of(tools, moves, self.last(), spec)?;
+            let failing = match &mut self.judging.delegate {
+                Some(other) => other.submit(tools, spec, Subject::Steps(steps)).map(|()| None)?,
+                None => self.judging.run(tools, |tools| steps.failing_classes(tools, spec))?,
+            };
+            if let Some(failing) = failing {
+                let [old, new] = real_step(tools, moves, self.last(), (spec, &failing))?;
+                self.record_step(tools, &[spec], old, new)?;
+            }
+            self.judging.done.insert((self.layers.len(), spec));
+        }
+        Ok(())
+    }
+
     /// Records a row of the last layer in which a step is stuck, if the stepper confirms that. It
     /// does not run what the limits of the adversary exclude in advance.
     fn record_stuck(&mut self, tools: &mut Tools<'_, '_, '_>, row: Vec<u32>) -> Result<(), Stop> {
@@ -283,7 +399,7 @@ impl<'a> Layers<'a> {
         let Err(Trouble::Stuck(at)) = result else { return Err(Stop::NeedsRows) };
 
         let what = Sought::Violation(Broken::Stuck(at.process, at.why));
-        let path = self.path_to(tools, row)?;
+        let path = self.path_to(tools, row, None)?;
         self.findings.push(Finding { what, path, step_to: None });
         Ok(())
     }
@@ -296,35 +412,49 @@ impl<'a> Layers<'a> {
         old: Vec<u32>,
         new: Vec<u32>,
     ) -> Result<(), Stop> {
-        let path = self.path_to(tools, old.clone())?;
+        let mut path = self.path_to(tools, old.clone(), Some(new.clone()))?;
+        let step_to = path.pop();
         let known = self.findings.len();
         for spec in specs.iter().copied() {
             let rows = (&old[..], Some(&new[..]));
             let holds = tools.judge.claim_holds(tools.stepper, spec, rows, &tools.firsts);
             if !holds.map_err(|_| Stop::NeedsRows)? {
                 let what = Sought::Violation(Broken::Spec(spec));
-                self.findings.push(Finding {
-                    what,
-                    path: path.clone(),
-                    step_to: Some(new.clone()),
-                });
+                self.findings.push(Finding { what, path: path.clone(), step_to: step_to.clone() });
             }
         }
         if self.findings.len() == known { Err(Stop::NeedsRows) } else { Ok(()) }
     }
 
-    /// The rows of a run through all layers that ends in `row`.
-    fn path_to(&self, tools: &mut Tools<'_, '_, '_>, row: Vec<u32>) -> Result<Vec<Vec<u32>>, Stop> {
-        let n = tools.stepper.set.n;
-        let mut path = vec![row];
-        for Layer { set, round, words } in self.layers.iter().rev().skip(1) {
-            let rule = &self.task.rules[round % tools.stepper.rounds];
+    /// The rows of a run through all layers to `row`, and on to its successor `next`. They have the real
+    /// phases.
+    fn path_to(
+        &self,
+        tools: &mut Tools<'_, '_, '_>,
+        mut row: Vec<u32>,
+        next: Option<Vec<u32>>,
+    ) -> Result<Vec<Vec<u32>>, Stop> {
+        let (n, rounds) = (tools.stepper.set.n, tools.stepper.rounds);
+        let mut path = Vec::from_iter(next);
+        let mut renamings = Vec::from_iter(path.iter().map(|_| None));
+
+        for Layer { set, round, words } in self.layers.iter().rev().skip(1).map(Arc::as_ref) {
+            let ranks = self.ranks.as_ref().filter(|_| (round + 1).is_multiple_of(rounds));
+            let undone = ranks.map(|ranks| ranks.undo(&mut row[..n], (round + 1) / rounds));
+            renamings.push(undone.transpose()?.flatten());
+
+            let rule = &self.task.rules[round % rounds];
             let mut moves = Moves::new(tools.stepper, rule, *round, words, vec![]);
-            let words = predecessor(tools, &mut moves, set, &path[path.len() - 1][..n])?;
-            path.push(tools.row(&words, *round));
+            let words = predecessor(tools, &mut moves, set, &row[..n])?;
+            path.push(std::mem::replace(&mut row, tools.row(&words, *round)));
         }
+        path.push(row);
+        renamings.push(None);
 
         path.reverse();
+        if let Some(ranks) = &self.ranks {
+            ranks.restore(tools.stepper, path.iter_mut().zip(renamings.into_iter().rev()));
+        }
         Ok(path)
     }
 
@@ -332,7 +462,7 @@ impl<'a> Layers<'a> {
     fn sample_events(&mut self, tools: &Tools<'_, '_, '_>, moves: &Moves<'_>) {
         let stepper = &*tools.stepper;
         let Some(extension) = Extension::of(stepper.set.machine.algorithm()) else { return };
-        let Layer { set, round, words } = &self.layers[self.layers.len() - 1];
+        let Layer { set, round, words } = &*self.layers[self.layers.len() - 1];
 
         let mut wanted = vec![];
         for (p, layers) in self.restarts.iter_mut().enumerate() {
@@ -360,7 +490,8 @@ impl<'a> Layers<'a> {
     fn result(&self, stepper: &mut Stepper<'_>) -> Result<Explored, Stop> {
         let mut explored = self.runs(stepper)?;
         explored.depth = self.layers.len() - 1;
-        explored.generated = self.spent / effort::SUCCESSOR;
+        explored.generated =
+            self.spent / effort::SUCCESSOR + self.judging.spent / effort::SUCCESSOR;
         explored.examined.clone_from(&self.examined);
 
         // A dead end would have needed rows.
@@ -379,6 +510,7 @@ impl<'a> Layers<'a> {
         let restarting = self.restarts.iter().enumerate().filter(|(_, layers)| **layers > 0);
         explored.summary = Some(Box::new(Summary {
             states: self.counts.iter().copied().fold(0, u128::saturating_add),
+            is_closed: self.expanded == self.layers.len(),
             sample,
             restarting: restarting.map(|(p, _)| 1 << p).sum(),
             words: Vec::from_iter(expanded.map(|layer| (layer.round, layer.words.clone()))),

@@ -5,6 +5,7 @@
 //! one row of the report.
 
 use super::cases::{Case, Size};
+use super::closure;
 use super::contents::{Contents, Ending};
 use super::shown::{panicking, show_found, show_init};
 use super::sighting::Sightings;
@@ -48,6 +49,8 @@ pub(super) struct Batch<'a> {
     pub(super) unfoldable: bool,
     /// If the round number is not stored: the phases after which it starts again from zero.
     pub(super) period: usize,
+    /// Each configuration may use two threads.
+    pub(super) has_spare_thread: bool,
 }
 
 /// The result of one initial configuration, or the sum of several.
@@ -77,6 +80,8 @@ pub(super) struct Outcome {
     pub(super) unfoldable: bool,
     /// Decision diagrams have explored some configuration.
     pub(super) has_diagrams: bool,
+    /// The configurations in which later rounds than the explored ones add no state.
+    pub(super) closed: u64,
 }
 
 /// What one thread remembers as long as it stays with one size.
@@ -117,6 +122,7 @@ impl Outcome {
             contents: Contents::default(),
             stalls: BTreeMap::new(),
             has_diagrams: false,
+            closed: 0,
             unfoldable: false,
         }
     }
@@ -154,6 +160,7 @@ impl Outcome {
         sum.good_phases = sum.good_phases.max(figures.good_phases);
         sum.blocked += figures.blocked;
         sum.dead_ends += figures.dead_ends;
+        self.closed += other.closed;
         self.has_diagrams |= other.has_diagrams;
         if self.has_diagrams {
             // The sums would cover only some of the configurations.
@@ -199,6 +206,7 @@ impl<'a> Batch<'a> {
             depth: None,
             unfoldable: false,
             period: 1,
+            has_spare_thread: false,
         }
     }
 
@@ -212,6 +220,7 @@ impl<'a> Batch<'a> {
         let a = self.machine.algorithm();
         let (n, total) = (cases[0].size.n, cases.iter().map(|case| case.inputs.len()).sum());
         let (done, stop) = (AtomicUsize::new(0), AtomicBool::new(false));
+        let batch = Batch { has_spare_thread: self.options.threads / 2 >= total, ..*self };
         let work = |kept: &mut Option<_>,
                     (case, inputs): (usize, Vec<Datum>)|
          -> Result<Option<Outcome>, CheckError> {
@@ -222,8 +231,9 @@ impl<'a> Batch<'a> {
             };
             // Liveness needs every state.
             let has_liveness = self.options.liveness && !worker.phases.good.is_empty();
-            let engine = if has_liveness { Engine::Rows } else { self.facts.engine };
-            let outcome = self.one(engine, size, &inputs, worker, fresh);
+            let needs_rows = has_liveness && self.facts.engine != Engine::Closing;
+            let engine = if needs_rows { Engine::Rows } else { self.facts.engine };
+            let outcome = batch.one(engine, size, &inputs, worker, fresh);
             if Contents::spoils_caches(&worker.stepper) {
                 *kept = None;
             }
@@ -316,8 +326,9 @@ impl<'a> Batch<'a> {
     ) -> Result<Option<Outcome>, CheckError> {
         let Worker { stepper, judge, phases } = worker;
         let a = self.machine.algorithm();
+        let alone = Batch { has_spare_thread: false, ..*self };
         let with =
-            |engine| self.one(engine, size, inputs, &mut self.worker(size, self.facts)?, true);
+            |engine| alone.one(engine, size, inputs, &mut self.worker(size, self.facts)?, true);
         let again = || with(engine);
         let rounds = size.phases * a.rounds.len();
         let Options { limit_states, hurry, goals_only, .. } = *self.options;
@@ -331,7 +342,15 @@ impl<'a> Batch<'a> {
         };
         let halted = |halt: Halt| too_large(a, size.n, halt);
         let mut outcome = self.empty(size);
-        let explored = match diagram::explore(engine, stepper, judge, &phases.any, inputs, reach) {
+        let explored = if self.has_spare_thread {
+            let task = diagram::Task { rules: &phases.any, inputs, reach };
+            let new_worker = || self.worker(size, self.facts).ok().map(|it| (it.stepper, it.judge));
+            diagram::explore_on_two_threads(engine, stepper, judge, task, &new_worker)
+        } else {
+            Some(diagram::explore(engine, stepper, judge, &phases.any, inputs, reach))
+        };
+        let Some(explored) = explored else { return again() };
+        let explored = match explored {
             Err(Halt::Function("init", _)) if let Some(violation) = show_init(stepper, inputs) => {
                 outcome.figures.configurations = 1;
                 return Ok(Some(outcome.ended_by(a, violation)));
@@ -356,12 +375,15 @@ impl<'a> Batch<'a> {
         };
         (outcome.due, outcome.admitted) = (explored.due, explored.admitted);
         outcome.has_diagrams = explored.summary.is_some();
+        outcome.closed = explored.summary.as_ref().is_some_and(|it| it.is_closed).into();
         outcome.cut_off = explored.cut_off(stepper, &phases.any, rounds).map_err(halted)?;
         outcome.coverage.examined.extend(&explored.examined);
         if !goals_only {
             outcome.sightings =
                 Sightings::of(size, stepper, &phases.any, &explored).map_err(halted)?;
         }
+        let is_closing = engine == Engine::Closing && explored.found.is_empty();
+        let listed = if is_closing { closure::all_states(a, &explored)? } else { &explored };
         if !explored.found.is_empty() {
             // Liveness is not checked here, and the states after a stuck step are missing.
             let stuck = explored.found.iter().any(|found| matches!(found.what, Broken::Stuck(..)));
@@ -373,7 +395,8 @@ impl<'a> Batch<'a> {
         } else if self.options.liveness && !phases.good.is_empty() {
             let reach =
                 live::Reach { rounds, patience: 0, ladder: !goals_only, ready: !goals_only };
-            let live = match Liveness::of(stepper, judge, phases, &explored, reach) {
+            let live = match Liveness::of(stepper, judge, phases, listed, reach) {
+                live if is_closing => closure::confirmed(a, live.ok())?,
                 Err(Halt::Spec(..)) if !fresh => return again(),
                 Err(Halt::Spec(spec, why))
                     if let Some(found) = panicking(stepper, &explored, spec, &why) =>
@@ -387,12 +410,12 @@ impl<'a> Batch<'a> {
             if !fresh && live.failures.iter().any(|failure| failure.certain || goals_only) {
                 return again();
             }
-            self.conclude(size, worker, &explored, live, &mut outcome)?;
+            self.conclude(size, worker, listed, live, &mut outcome)?;
         }
 
         if !goals_only && (outcome.violations.is_empty() || !self.options.hurry) {
             let ending = outcome.ending(&worker.phases);
-            match Contents::of(&mut worker.stepper, &worker.phases, &explored, ending) {
+            match Contents::of(&mut worker.stepper, &worker.phases, listed, ending) {
                 Some(contents) => outcome.contents = contents,
                 None if outcome.violations.is_empty() => return with(Engine::Rows),
                 // The violation must not wait for many rows, so the other claims may stay unknown.

@@ -10,6 +10,7 @@ use crate::options::{CheckError, Options};
 use crate::requirement::{Reason, is_liveness};
 use crate::run::batch::Batch;
 use crate::run::cases::admissible;
+use crate::run::closure::{self, closing_facts};
 use crate::run::period::{folded_facts, period};
 use crate::run::{Monitor, Sweep, stages};
 use crate::work::{Meter, Metered};
@@ -23,6 +24,8 @@ pub(super) struct Level {
     /// Its rows are complete if `cause` is `None` and no violation ended it early.
     pub(super) sweep: Sweep,
     pub(super) cost: u64,
+    /// What it covers if it is complete. That is more than was asked for if no new state appears.
+    pub(super) depth: Depth,
     /// Why it was not finished.
     pub(super) cause: Option<Cause>,
 }
@@ -58,6 +61,7 @@ pub(super) fn level(
         batch,
         foldable(batch, n).map(|period| (period, folded_facts(batch.facts, period))),
     );
+    let closing = (depth == Depth::Fixpoint).then(|| closing_facts(batch)).flatten();
     if cap.is_some() {
         (batch.machine, batch.signals, options.threads) =
             (&metered, Signals { meter: Some(&meter), ..outer }, 1);
@@ -69,6 +73,9 @@ pub(super) fn level(
             (batch.depth, options.liveness) = (Some((phases * a.rounds.len()) as u32), false)
         }
         (Depth::Fixpoint, Some((period, facts))) => (batch.period, batch.facts) = (*period, facts),
+        (Depth::Fixpoint, None) if let Some(facts) = &closing => {
+            (batch.facts, options.phases) = (facts, Some(closure::PHASES))
+        }
         (Depth::Fixpoint, None) => assert!(
             !batch.facts.uses_round,
             "a fixpoint is planned only if the round number is bounded"
@@ -100,10 +107,23 @@ pub(super) fn level(
     let cause = cause.map(|cause| {
         outer.limit().map_or(if meter.is_exceeded() { Cause::Budget } else { cause }, Cause::Limit)
     });
+
+    // With n phases every process has led, so the initial configurations stand for all in longer runs.
+    let is_closed = batch.facts.uses_round
+        && depth >= Depth::Phases(n)
+        && cause.is_none()
+        && sweep.violations.is_empty()
+        && sweep.rows.iter().any(|row| row.closed > 0)
+        && sweep.rows.iter().all(|row| row.closed == row.figures.configurations);
+    for row in sweep.rows.iter_mut().filter(|_| is_closed) {
+        row.figures.rounds = None;
+    }
+    let depth = if is_closed { Depth::Fixpoint } else { depth };
+
     let generated: u64 = sweep.rows.iter().map(|row| row.figures.generated).sum();
     let cost =
         if cap.is_some() { meter.spent() } else { generated.saturating_mul(WORK_PER_SUCCESSOR) };
-    Ok(Level { sweep, cost, cause })
+    Ok(Level { sweep, cost, depth, cause })
 }
 
 /// A level beyond the default phases is too large if its states outgrow the evaluator. Other errors
