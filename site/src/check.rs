@@ -2,16 +2,19 @@
 //!
 //! Example: the bounds `{"n": "1..4"}` give the verdict of `heardof check FILE -n 1..4`. No clock
 //! ends a check here, so a slow browser cannot miss a violation that the command finds.
+//!
+//! The tests of the program `heardof` also compile this file and `source.rs`, and compare the two.
 
-use crate::host::{progress, session};
-use crate::source::Source;
+use super::host::{progress, session};
+use super::source::Source;
 use heardof_check::coordinators::explored_machine;
-use heardof_check::run::search::{DEFAULT_BUDGET, Event};
+use heardof_check::run::search::Event;
 use heardof_check::{
-    Assessment, CheckError, Monitor, Options, Search, Values, Violation, assess, assess_induction,
+    Assessment, CheckError, Monitor, Options, Values, Violation, ViolationKind, assess_induction,
 };
-use heardof_core::Machine;
 use heardof_core::ir::Algorithm;
+use heardof_explorer::checking::{Plan, first_to_open};
+use heardof_explorer::diagnosis::Diagnosis;
 use heardof_explorer::scenario::adversary::unchecked_claims;
 use heardof_explorer::scenario::import;
 use heardof_explorer::scenario::model::Model;
@@ -47,6 +50,8 @@ pub struct Outcome {
 struct Finding {
     property: String,
     title: String,
+    /// The lines of its reason, and its notes.
+    why: Vec<String>,
     /// The URL of its run in the explorer.
     run: Option<String>,
     remark: Option<String>,
@@ -60,43 +65,35 @@ pub fn check(source: &Source, bounds: &Bounds) -> Result<Outcome, String> {
     }
 
     let extended = model.extended(max_late).map_err(|error| error.to_string())?;
-    let scheduled = explored_machine(extended).map_err(|error| error.to_string())?;
-    let machine: &dyn Machine = match &scheduled {
-        Some(scheduled) => scheduled,
-        None => extended,
-    };
-
-    let on_progress = |news| progress(&report::progress_text(&machine.algorithm().name, news));
+    let name = &model.algorithm().name;
+    let on_progress = |news| progress(&report::progress_text(name, news));
     let check = Check {
         source,
         model: &model,
-        machine,
         max_late,
-        options: bounds.options(machine.algorithm())?,
+        plan: bounds.plan(model.algorithm())?,
         monitor: Monitor::default().on_progress(&on_progress),
     };
-    let outcome = if bounds.induction.is_some() { check.induction() } else { check.runs(bounds) };
+    let outcome = if bounds.induction.is_some() { check.induction() } else { check.runs() };
     let mut outcome = outcome.map_err(|error| error.to_string())?;
 
-    if let Some(unchecked) = unchecked_claims(model.algorithm(), machine.algorithm()) {
+    if let Some(unchecked) = unchecked_claims(model.algorithm(), extended.algorithm()) {
         outcome.details.insert_str(0, &format!("note: {unchecked}\n"));
     }
     Ok(outcome)
 }
 
 impl Bounds {
-    fn options(&self, algorithm: &Algorithm) -> Result<Options, String> {
-        let defaults = Options::default();
+    fn plan(&self, algorithm: &Algorithm) -> Result<Plan, String> {
         let given = self.param.iter().flat_map(|all| all.split_whitespace()).map(String::from);
-        Ok(Options {
+        let options = Options {
             n: field("Processes", &self.n, arguments::range)?,
-            values: field("Values", &self.values, arguments::count)?
-                .map_or(defaults.values, Values::Fixed),
             phases: field("Phases", &self.phases, arguments::count)?,
             parameters: arguments::parameters(algorithm, &Vec::from_iter(given))?,
-            threads: 1,
-            ..defaults
-        })
+            ..Plan::default().options
+        };
+        let values = field("Values", &self.values, arguments::count)?.map(Values::Fixed);
+        Ok(Plan { options, values, ..Plan::default() })
     }
 }
 
@@ -111,68 +108,72 @@ fn field<T>(
 struct Check<'a> {
     source: &'a Source,
     model: &'a Model<'a>,
-    machine: &'a dyn Machine,
     max_late: Option<u8>,
-    options: Options,
+    plan: Plan,
     monitor: Monitor<'a>,
 }
 
 impl Check<'_> {
-    /// Explores the runs from the initial states. Without sizes and phases, that is a search.
-    fn runs(&self, bounds: &Bounds) -> Result<Outcome, CheckError> {
-        let on_event = |event| show_event(&self.machine.algorithm().name, event);
-        let search = Search::new(DEFAULT_BUDGET).on_event(&on_event);
-        let search = if bounds.values.is_some() { search.with_fixed_values() } else { search };
-        let searched = (bounds.n.is_none() && bounds.phases.is_none())
-            .then(|| heardof_check::search(self.machine, &self.options, search, self.monitor))
-            .transpose()?;
-        let assessment = match &searched {
-            Some(searched) => &searched.assessment,
-            None => &assess(self.machine, &self.options, self.monitor)?,
-        };
+    /// Explores the runs from the initial states.
+    fn runs(&self) -> Result<Outcome, CheckError> {
+        let on_event = |event| show_event(&self.model.algorithm().name, event);
+        let checked =
+            self.plan.run((self.model, self.max_late), self.monitor, &on_event, &|| true)?;
 
-        let verdict = report::verdict(assessment, &assessment.report.violations);
+        let assessment = &checked.assessment;
         Ok(Outcome {
-            verdict: verdict.word(),
-            summary: report::summary(verdict, assessment, searched.as_ref()),
+            verdict: checked.verdict().word(),
+            summary: checked.summary(),
             figures: report::figures_text(&assessment.report),
             details: details(&assessment.report.notes, assessment),
-            violations: self.findings(&assessment.report.violations),
+            violations: self.findings(&checked.diagnoses),
         })
     }
 
     fn induction(&self) -> Result<Outcome, CheckError> {
-        let assessment = &assess_induction(self.machine, &self.options, self.monitor)?;
-        let verdict = report::verdict(assessment, &assessment.report.violations);
+        let written = self.model.plain();
+        let explored = explored_machine(written)?;
+        let machine = explored.as_ref().map_or(written as _, |it| it as &dyn heardof_core::Machine);
+
+        let options = self.plan.options(machine.algorithm());
+        let assessment = &assess_induction(machine, &options, self.monitor)?;
+        let violations = &assessment.report.violations;
+        let verdict = report::verdict(assessment, violations);
+        let diagnose = |found| Diagnosis::new(written.algorithm(), machine, found, &|| true);
         Ok(Outcome {
             verdict: verdict.word(),
             summary: report::induction_summary(verdict, assessment),
             figures: report::induction_figures_text(&assessment.report),
             details: details(&assessment.report.notes, assessment),
-            violations: self.findings(&assessment.report.violations),
+            violations: self.findings(&Vec::from_iter(violations.iter().map(diagnose))),
         })
     }
 
-    fn findings(&self, violations: &[Violation]) -> Vec<Finding> {
-        let first = report::first_to_open(violations.iter());
-        let others = violations.iter().filter(|other| Some(*other) != first);
-        first.into_iter().chain(others).map(|violation| self.finding(violation)).collect()
+    fn findings(&self, diagnoses: &[Diagnosis]) -> Vec<Finding> {
+        let first = first_to_open(diagnoses.iter());
+        let others = diagnoses.iter().filter(|other| Some(*other) != first);
+        first.into_iter().chain(others).map(|diagnosis| self.finding(diagnosis)).collect()
     }
 
-    fn finding(&self, violation: &Violation) -> Finding {
-        let Violation { kind, property, explanation, run, .. } = violation;
-        let property = property.clone();
+    fn finding(&self, diagnosis: &Diagnosis) -> Finding {
+        let violation @ Violation { kind, property, explanation, run, .. } = &diagnosis.violation;
         let named = if kind.word() == property { String::new() } else { format!(" `{property}`") };
-        let title = format!("{kind}{named}, n = {}: {explanation}", run.n);
-        if !report::has_run(violation) {
-            return Finding { property, title, run: None, remark: None };
+        let finding = Finding {
+            property: property.clone(),
+            title: format!("{kind}{named}, n = {}: {explanation}", run.n),
+            why: diagnosis.remarks(),
+            run: None,
+            remark: None,
+        };
+        if *kind == ViolationKind::Vacuous {
+            return finding;
         }
 
-        let imported = if run.inputs.is_empty() {
+        let imported = if run.path.inputs.is_empty() {
             Err("it does not start from inputs".to_string())
         } else {
             let subject = self.source.subject(self.model);
-            import::counterexample(self.model, &subject, run, self.max_late).map_err(String::from)
+            import::violation(self.model, &subject, violation, self.max_late).map_err(String::from)
         };
         match imported {
             Ok(run) => {
@@ -180,11 +181,11 @@ impl Check<'_> {
                 let show = serde_json::from_value(json!({ "url": "", "action": { "do": "show" } }))
                     .expect("the page sends the same request");
                 let reply = session(Model::of(self.model.plain()), run, &[]).answer(show);
-                Finding { property, title, run: Some(reply.url), remark }
+                Finding { run: Some(reply.url), remark, ..finding }
             }
             Err(why) => {
                 let remark = format!("Only the command line shows this run: {why}.");
-                Finding { property, title, run: None, remark: Some(remark) }
+                Finding { remark: Some(remark), ..finding }
             }
         }
     }
@@ -199,7 +200,6 @@ fn show_event(name: &str, event: Event) {
             progress(&report::finished_safety_text(name, &scope, states))
         }
         Event::Walking { n, phases, .. } => progress(&report::walking_text(name, n, phases)),
-        _ => {}
     }
 }
 

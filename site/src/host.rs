@@ -4,16 +4,13 @@
 
 use heardof_check::{Interrupt, Limit};
 use heardof_core::ir::Algorithm;
-use heardof_explorer::explore::{Bounds, Host, Session};
+use heardof_explorer::explore::{Host, Session, Settings};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::Run;
 use heardof_reader::File;
 use std::cell::Cell;
 use std::time::Duration;
 use wasm_bindgen::prelude::*;
-
-/// The defaults of `heardof explore`.
-const SEARCH_BOUNDS: Bounds = Bounds { values: 2, time: Duration::from_secs(10) };
 
 /// Reading the clock costs more than the work between two polls.
 const POLLS_PER_READING: u64 = 256;
@@ -40,7 +37,7 @@ thread_local! {
 /// A session that opens with `run`. Its host lasts as long as the worker.
 pub fn session<'a>(model: Model<'a>, run: Run, files: &[File]) -> Session<'a> {
     let host = Box::leak(Box::new(BrowserHost { files: files.to_vec() }));
-    Session::new(model, run, vec![], host, SEARCH_BOUNDS)
+    Session::new(model, run, vec![], host, Settings::default())
 }
 
 struct BrowserHost {

@@ -89,11 +89,12 @@ function boundsInForce(bounds, verdict, checkWithoutBounds) {
 }
 
 export function showOutcome({ verdict, summary, figures, details, violations }, { seconds, bounds, stepThrough, checkWithoutBounds }) {
-  const item = ({ title, run, remark }) => element(
+  const item = ({ title, why, run, remark }) => element(
     'li',
     { className: 'violated' },
     run && element('button', { className: 'pg-step', onclick: () => stepThrough(run) }, 'Step through'),
     prose(title),
+    ...why.map(line => element('p', { className: 'why' }, prose(line))),
     remark && element('p', { className: 'hint' }, remark),
   )
   part('result').replaceChildren(

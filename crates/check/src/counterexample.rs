@@ -4,10 +4,6 @@
 //! inputs, each round picks heard-of sets that lead to a state which is the next one of the path up
 //! to renaming, with as few messages altered and then as many heard as possible.
 
-mod causes;
-
-pub use causes::{Causes, Message, RoundCauses};
-
 use crate::fault::Heard;
 use crate::fault::signed::knowledge;
 use crate::hash::States;
@@ -16,87 +12,145 @@ use crate::options::MAX_N;
 use crate::predicate::set_of;
 use crate::step::{Clients, Draw, Draws, Obstacle, Situation, Stepper, Viewed, sort_free};
 use heardof_core::history::{Calls, Object};
-use heardof_core::ir::adversary::Choices;
-use heardof_core::machine::{Machine, Stuck};
-use heardof_core::{Datum, Map, Pid, Set, round};
+use heardof_core::ir::Speaks;
+use heardof_core::machine::{Machine, Stuck, Subject};
+use heardof_core::round::{self, Run};
+use heardof_core::system::SystemData;
+use heardof_core::{Datum, Pid, Set};
 
 /// A run that ends in a violation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Counterexample {
     /// The number of processes.
     pub n: usize,
-    /// The parameters.
-    pub parameters: Datum,
-    /// The inputs; empty when the run starts in a state that need not be reachable.
-    pub inputs: Vec<Datum>,
-    /// The first states.
-    pub initially: Vec<Datum>,
-    /// The states before the first round shown.
-    pub before: Vec<Datum>,
-    /// The rounds.
-    pub rounds: Vec<Round>,
-    /// The processes that do not follow the text: what stands for their inputs and states means
-    /// nothing.
-    pub byzantine: Set<Pid>,
-    /// A process whose step is stuck after the last round shown, and why.
+    /// It has at least its first system, which lacks the local states if there is no run to show.
+    /// The inputs and states of Byzantine processes mean nothing.
+    pub path: Run,
+    /// One for each round of the path.
+    pub rounds: Vec<Labels>,
+    /// A process whose step is stuck after the last round, and why.
     pub stuck: Option<(Pid, Stuck)>,
 }
 
-/// A round of a run.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Round {
-    /// Its number, from 0.
-    pub number: usize,
-    /// The name of the round type.
-    pub name: String,
-    /// The heard-of set of each process; empty for halted ones.
-    pub heard: Vec<Set<Pid>>,
-    /// What each process hears instead of what was sent to it, by sender; of Byzantine processes
-    /// whatever it hears.
-    pub forged: Vec<Map<Pid, Datum>>,
-    /// The coin of each process, where it looked at it.
-    pub coins: Vec<Option<bool>>,
-    /// What the application asks of each process.
-    pub requests: Vec<Option<Datum>>,
-    /// How `pick`, `max_by_key` and `merge` chose among several candidates, in the order of the
-    /// calls; 0 is the smallest process id.
-    pub ties: Vec<Vec<usize>>,
+/// What the checker knows of a round besides its acts.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Labels {
     /// Whether it belongs to a good phase.
     pub good: bool,
-    /// The states after the round.
-    pub after: Vec<Datum>,
+    /// The processes whose coin may matter.
+    pub tossed: Set<Pid>,
 }
 
-impl Round {
-    /// What each process is given.
-    pub fn acts(&self) -> Vec<round::Act> {
-        let act = |p: usize| {
-            let coin = self.coins[p] == Some(true);
-            round::Act::new(self.heard[p].clone(), coin, self.requests[p].clone())
-                .with(self.forged[p].clone(), self.ties[p].clone())
-        };
-        (0..self.heard.len()).map(act).collect()
-    }
+/// A round that is still to be appended to a run.
+pub(crate) struct Round {
+    pub(crate) acts: Vec<round::Act>,
+    pub(crate) labels: Labels,
+    pub(crate) active: Set<Pid>,
+    pub(crate) after: Vec<Datum>,
+}
+
+/// Why a counterexample is no run of a machine.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum ReplayError {
+    /// The checker does not explore this machine.
+    #[error(transparent)]
+    Unsupported(#[from] crate::CheckError),
+    /// A function has no result.
+    #[error("round {0}: {1}")]
+    Stuck(usize, Stuck),
+    /// A Byzantine process is heard, and no message of it is given.
+    #[error("round {0}: the message from Byzantine {1} to {2} is missing")]
+    MissingForgery(usize, Pid, Pid),
+    /// The adversary cannot sign a message.
+    #[error("round {0}: {1} lacks a signature for {2}")]
+    Unsigned(usize, Pid, Datum),
+    /// The round leads to the first states, and the run has the second.
+    #[error("round {0} leads to {1:?}, not to {2:?}")]
+    OtherStates(usize, Vec<Datum>, Vec<Datum>),
 }
 
 impl Counterexample {
-    /// Runs it again on `machine`; an error names the first state that comes out different.
-    pub fn replay(&self, machine: &dyn Machine) -> Result<(), String> {
-        if let Some(explored) =
-            crate::coordinators::explored_machine(machine).map_err(|e| e.to_string())?
-        {
+    /// A run without rounds.
+    pub fn new(inputs: Vec<Datum>, start: SystemData) -> Counterexample {
+        let n = start.now.len();
+        let path = Run { inputs, states: vec![start], acts: vec![] };
+        Counterexample { n, path, rounds: vec![], stuck: None }
+    }
+
+    /// The same before the first round, in the local states `first`.
+    pub(crate) fn starting(
+        (n, parameters, byzantine): (usize, Datum, Set<Pid>),
+        inputs: Vec<Datum>,
+        first: Vec<Datum>,
+    ) -> Counterexample {
+        let (now, kernel) = (first.clone(), Pid::all(n).collect());
+        let start = SystemData { now, first, round: 0, parameters, kernel, byzantine };
+        Counterexample { n, ..Counterexample::new(inputs, start) }
+    }
+
+    pub(crate) fn push(&mut self, Round { acts, labels, active, after }: Round) {
+        let last = self.end();
+        let kernel = last.kernel.filter(|q| active.all(|p| acts[p.index()].heard.contains(q)));
+        let next = SystemData { now: after, round: last.round + 1, kernel, ..last.clone() };
+
+        self.path.states.push(next);
+        self.path.acts.push(acts);
+        self.rounds.push(labels);
+    }
+
+    /// Keeps the first `rounds` rounds.
+    pub(crate) fn truncate(&mut self, rounds: usize) {
+        self.path.states.truncate(rounds + 1);
+        self.path.acts.truncate(rounds);
+        self.rounds.truncate(rounds);
+    }
+
+    /// The system before the first round.
+    pub fn start(&self) -> &SystemData {
+        &self.path.states[0]
+    }
+
+    /// The system after the last round.
+    pub fn end(&self) -> &SystemData {
+        &self.path.states[self.rounds.len()]
+    }
+
+    /// The last state or the last step.
+    pub fn subject(&self, speaks: Speaks) -> Option<Subject<'_>> {
+        match (speaks, &self.path.states[..]) {
+            (Speaks::State, [.., last]) if !last.now.is_empty() => Some(Subject::State(last)),
+            (Speaks::Step, [.., old, new]) => Some(Subject::Step(old, new)),
+            _ => None,
+        }
+    }
+
+    /// The states before the round with index `k`; with the number of rounds, the last states.
+    pub fn states_before(&self, k: usize) -> &[Datum] {
+        &self.path.states[k].now
+    }
+
+    /// The coin of `p` in the round with index `k`, if it may matter.
+    pub fn coin(&self, k: usize, p: Pid) -> Option<bool> {
+        self.rounds[k].tossed.contains(&p).then_some(self.path.acts[k][p.index()].coin)
+    }
+
+    /// Runs it again on `machine`.
+    pub fn replay(&self, machine: &dyn Machine) -> Result<(), ReplayError> {
+        if let Some(explored) = crate::coordinators::explored_machine(machine)? {
             return self.replay(&explored);
         }
-        for (k, round) in self.rounds.iter().enumerate() {
-            let scene = Scene::new(machine, self, k)?;
-            scene.check_forgeries()?;
-            let after = scene.plain.execute(&mut round.acts(), &scene.active);
-            let after = after.map_err(|why| format!("round {}: {why}", round.number))?;
-            if after != round.after {
-                return Err(format!(
-                    "round {} leads to {after:?}, not to {:?}",
-                    round.number, round.after
-                ));
+
+        for (acts, [before, after]) in self.path.acts.iter().zip(self.path.states.array_windows()) {
+            let stuck = |why| ReplayError::Stuck(before.round, why);
+            let plain = round::Round::after(machine, before).map_err(stuck)?;
+            let active = plain.active(&before.byzantine).map_err(stuck)?;
+            for p in active.iter() {
+                check_forgeries(plain, &before.byzantine, *p, &acts[p.index()])?;
+            }
+
+            let found = plain.execute(&mut acts.clone(), &active).map_err(stuck)?;
+            if found != after.now {
+                return Err(ReplayError::OtherStates(before.round, found, after.now.clone()));
             }
         }
         Ok(())
@@ -105,111 +159,47 @@ impl Counterexample {
     /// What each round means for the clients, if the algorithm is `Linearizable`.
     pub fn calls(&self, machine: &dyn Machine) -> Option<Vec<Vec<Calls>>> {
         let object = Object::of(&*machine.typed_program().ok()?).ok()??;
-        let of = |(k, round): (usize, &Round)| {
-            let Scene { plain, acts, active, .. } = Scene::new(machine, self, k).ok()?;
-            Calls::of_all(&object, plain, &acts, &active, &round.after).ok()
-        };
-        self.rounds.iter().enumerate().map(of).collect()
-    }
-
-    /// The states before the round with index `k` in [`Counterexample::rounds`]; with the number of
-    /// rounds, the last states.
-    pub fn states_before(&self, k: usize) -> &[Datum] {
-        k.checked_sub(1).map_or(&self.before, |previous| &self.rounds[previous].after)
+        Calls::of_run(&object, machine, &self.path).ok()
     }
 
     /// How many messages were altered, over all rounds; what Byzantine processes say is not
     /// counted.
     pub fn altered(&self) -> usize {
-        let of = |forged: &Map<Pid, Datum>| {
-            forged.iter().filter(|(q, _)| !self.byzantine.contains(q)).count()
-        };
-        self.rounds.iter().flat_map(|r| &r.forged).map(of).sum()
+        let forged = self.path.acts.iter().flatten().flat_map(|act| act.forged.iter());
+        forged.filter(|(q, _)| !self.start().byzantine.contains(q)).count()
     }
 
     /// How many messages of processes that still speak were not heard, over all rounds.
     pub fn dropped(&self) -> usize {
-        let speak = |r: &Round| r.heard.iter().filter(|h| !h.is_empty()).count();
-        self.rounds
-            .iter()
-            .map(|r| {
-                r.heard
-                    .iter()
-                    .map(|h| self.n.saturating_sub(h.len()))
-                    .sum::<usize>()
-                    .min(speak(r) * self.n)
-            })
-            .sum()
+        let of_round = |acts: &Vec<round::Act>| {
+            let speaking = acts.iter().filter(|act| !act.heard.is_empty()).count();
+            let missed = acts.iter().map(|act| self.n.saturating_sub(act.heard.len()));
+            missed.sum::<usize>().min(speaking * self.n)
+        };
+        self.path.acts.iter().map(of_round).sum()
     }
 }
 
-/// A round of a run, with what it takes to execute the round again.
-struct Scene<'a> {
-    run: &'a Counterexample,
-    round: &'a Round,
-    plain: round::Round<'a>,
-    acts: Vec<round::Act>,
-    /// The processes that are neither Byzantine nor halted.
-    active: Set<Pid>,
-}
-
-impl<'a> Scene<'a> {
-    /// The round with index `k` in `run`.
-    fn new(machine: &'a dyn Machine, run: &'a Counterexample, k: usize) -> Result<Self, String> {
-        let round = &run.rounds[k];
-        let plain = round::Round::new(machine, &run.parameters, round.number, run.states_before(k));
-        let plain = plain.map_err(|why| why.to_string())?;
-        let active = plain.active(&run.byzantine).map_err(|why| why.to_string())?;
-        Ok(Scene { run, round, plain, acts: round.acts(), active })
-    }
-
-    /// What `from` sends to `to` if it is given `act`.
-    fn sent(&self, from: Pid, to: Pid, act: &round::Act) -> Result<Option<Datum>, String> {
-        let outbox = self.plain.send(from, act).map_err(|why| why.to_string())?;
-        Ok(outbox.message_to(to).cloned())
-    }
-
-    /// What `from` sends to `to` now, whatever arrives in its place.
-    fn current(&self, from: Pid, to: Pid) -> Result<Option<Datum>, String> {
-        self.sent(from, to, &self.changed(from, |choices| choices.late.clear()))
-    }
-
-    fn choices(&self, p: Pid) -> Choices {
-        Choices::in_round(self.plain.place, self.acts[p.index()].request.as_ref())
-    }
-
-    /// The act of `p` with other choices in its request.
-    fn changed(&self, p: Pid, change: fn(&mut Choices)) -> round::Act {
-        let mut choices = self.choices(p);
-        change(&mut choices);
-
-        let mut act = self.acts[p.index()].clone();
-        act.request = choices.into_request(self.plain.machine.algorithm(), self.plain.place);
-        act
-    }
-
-    /// Fails unless the adversary has supplied, and can sign, what the Byzantine processes say.
-    fn check_forgeries(&self) -> Result<(), String> {
-        let round::Round { machine, parameters, number, before, .. } = self.plain;
-        let knowledge = knowledge(machine, parameters, before, &self.run.byzantine);
-        let sort = &machine.algorithm().rounds[self.plain.place].message;
-
-        for (p, act) in self.active.iter().map(|p| (p, &self.acts[p.index()])) {
-            for q in act.heard.iter() {
-                let flaw = match act.forged.get(q) {
-                    Some(forged) if !knowledge.admits(sort, forged) => {
-                        format!("{q} lacks a signature for {forged}")
-                    }
-                    None if self.run.byzantine.contains(q) => {
-                        format!("the message from Byzantine {q} to {p} is missing")
-                    }
-                    _ => continue,
-                };
-                return Err(format!("round {number}: {flaw}"));
+/// Fails unless the adversary has supplied, and can sign, what the Byzantine processes say to `p`.
+pub fn check_forgeries(
+    round::Round { machine, parameters, number, place, before, .. }: round::Round<'_>,
+    byzantine: &Set<Pid>,
+    p: Pid,
+    act: &round::Act,
+) -> Result<(), ReplayError> {
+    let sort = &machine.algorithm().rounds[place].message;
+    for q in act.heard.iter().copied() {
+        match act.forged.get(&q) {
+            Some(it) if !knowledge(machine, parameters, before, byzantine).admits(sort, it) => {
+                return Err(ReplayError::Unsigned(number, q, it.clone()));
             }
+            None if byzantine.contains(&q) => {
+                return Err(ReplayError::MissingForgery(number, q, p));
+            }
+            _ => {}
         }
-        Ok(())
     }
+    Ok(())
 }
 
 /// A way for one process to act in a round.
@@ -246,11 +236,11 @@ impl Act {
 }
 
 /// A round that the search by `Stepper::concrete` found.
-pub struct Concrete {
+pub(crate) struct Concrete {
     /// The successor, processes in the order of the row.
-    pub row: Vec<u32>,
+    pub(crate) row: Vec<u32>,
     /// The round.
-    pub round: Round,
+    pub(crate) round: Round,
 }
 
 /// How many combinations are looked through for the one with fewest messages altered and most
@@ -469,18 +459,16 @@ impl Stepper<'_> {
         let n = self.set.n;
         let mut next = row.to_vec();
         next[n] = self.next_round(s.round) as u32;
-        let k = s.round % self.rounds;
-        let name = self.set.machine.algorithm().rounds[k].name.clone();
-        let (mut heard, mut coins, mut ties) =
-            (vec![Set::new(); n], vec![None; n], vec![vec![]; n]);
-        let (mut forged, mut requests) = (vec![Map::new(); n], vec![None; n]);
+        let mut acts = vec![round::Act::default(); n];
+        let mut labels = Labels { good, tossed: Set::new() };
+        let mut requests = vec![None; n];
         let mut kernel = s.kernel;
         let mut mailboxes = vec![];
         for act in chosen {
             let p = act.process;
             next[p] = self.moved(row[p], act.local);
             kernel &= act.mask;
-            heard[p] = set_of(act.mask);
+            acts[p].heard = set_of(act.mask);
             let way = match fixed.take_if(|(process, _)| *process == p) {
                 Some((_, way)) => Some(way),
                 None => self.way(row, s, act)?,
@@ -489,20 +477,24 @@ impl Stepper<'_> {
                 continue;
             };
 
-            ties[p] = script;
+            acts[p].ties = script;
             // What is sent may depend on it, too.
             let is_fixed = !s.draws[p].contains(Draw { coin: !draw.coin, ..draw });
             let may_matter = if self.is_disturbed() { is_fixed } else { s.draws[p] != Draws::ALL };
-            coins[p] = (has_drawn || may_matter).then_some(draw.coin);
+            if has_drawn || may_matter {
+                acts[p].coin = draw.coin;
+                labels.tossed.insert(Pid::new(p));
+            }
             requests[p] = draw.request.checked_sub(1).map(|k| self.set.requests[k].clone());
             let instead = mailbox.iter().filter(|(q, _)| act.safe >> q & 1 == 0);
-            forged[p] =
+            acts[p].forged =
                 instead.map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
             mailboxes.push((p, mailbox));
         }
         for (p, mailbox) in &mailboxes {
             self.record_late(s, *p, mailbox, &mut requests);
         }
+        acts.iter_mut().zip(requests).for_each(|(act, request)| act.request = request);
 
         if self.set.facts.uses_kernel {
             next[n + 1] = kernel as u32;
@@ -510,20 +502,7 @@ impl Stepper<'_> {
         Clients::track(self, row, &mut next);
         let after =
             next[..n].iter().map(|proc| self.locals.value(self.now(*proc)).clone()).collect();
-        Ok(Concrete {
-            row: next,
-            round: Round {
-                number: s.round,
-                name,
-                heard,
-                forged,
-                coins,
-                requests,
-                ties,
-                good,
-                after,
-            },
-        })
+        Ok(Concrete { row: next, round: Round { acts, labels, active: set_of(s.active), after } })
     }
 }
 

@@ -70,7 +70,7 @@ mod waiting;
 mod walk;
 mod work;
 
-pub use counterexample::{Counterexample, Round};
+pub use counterexample::{Counterexample, ReplayError};
 pub use induct::{InductionFigures, InductionReport, assess_induction, induction};
 pub use limits::{Interrupt, Limit};
 pub use note::Note;

@@ -626,7 +626,13 @@ impl Sweep {
 /// The smallest violation of each property, the smallest first.
 fn smallest_of_each(mut violations: Vec<Violation>) -> Vec<Violation> {
     let size = |v: &Violation| {
-        (v.run.n, v.run.rounds.len(), v.run.byzantine.len(), v.run.altered(), v.run.dropped())
+        (
+            v.run.n,
+            v.run.rounds.len(),
+            v.run.start().byzantine.len(),
+            v.run.altered(),
+            v.run.dropped(),
+        )
     };
     violations.sort_by(|x, y| {
         x.property.cmp(&y.property).then(x.kind.cmp(&y.kind)).then(size(x).cmp(&size(y)))

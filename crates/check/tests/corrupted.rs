@@ -91,9 +91,7 @@ fn wrong_thresholds_are_found_and_the_runs_replay() {
         assert_eq!(run.replay(&*native::<Ate<u8>>()), Ok(()));
         // Without what was altered it is another run.
         let mut calm = run.clone();
-        calm.rounds.iter_mut().for_each(|round| {
-            round.forged.iter_mut().for_each(|forged| *forged = Default::default())
-        });
+        calm.path.acts.iter_mut().flatten().for_each(|act| act.forged = Default::default());
         assert!(calm.replay(&*native::<Ate<u8>>()).is_err());
     }
 }
@@ -107,7 +105,7 @@ fn too_few_correct_processes_are_found_and_the_runs_replay() {
         .iter()
         .find(|v| v.property == "unanimity")
         .unwrap_or_else(|| panic!("{:?}", report.violations));
-    assert_eq!((found.run.byzantine.len(), found.run.altered()), (1, 0));
+    assert_eq!((found.run.start().byzantine.len(), found.run.altered()), (1, 0));
     assert_eq!(found.run.replay(&*native::<ByzantineBenOr>()), Ok(()));
 }
 

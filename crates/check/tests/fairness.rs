@@ -71,7 +71,7 @@ fn a_loop_is_shown_with_its_events() {
     );
     for p in [1, 2] {
         assert!(violation.explanation.contains(&format!("`reads_end(p{p})` in round")));
-        assert!(violation.run.rounds[start..].iter().any(|round| round.coins[p] == Some(true)));
+        assert!(violation.run.path.acts[start..].iter().any(|acts| acts[p].coin));
     }
 }
 

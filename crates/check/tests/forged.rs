@@ -162,7 +162,11 @@ fn a_run_with_an_invalid_signature_does_not_replay() {
     let mut run = RELAYED.check(2, 1).violations.remove(0).run;
     // Without the round in which it was signed.
     run.rounds.remove(0);
-    assert!(run.replay(&RELAYED.machine()).is_err_and(|why| why.contains("lacks a signature")));
+    run.path.acts.remove(0);
+    run.path.states.remove(1);
+    run.path.states[0].round = 1;
+    let replayed = run.replay(&RELAYED.machine());
+    assert!(matches!(replayed, Err(heardof_check::ReplayError::Unsigned(..))), "{replayed:?}");
 }
 
 #[test]

@@ -78,7 +78,7 @@ fn a_loop_returns_to_the_same_state_and_not_to_a_renaming() {
     let report = checked(&machine, 2, 1);
     let [violation] = report.violations.as_slice() else { panic!("{:?}", report.violations) };
     assert_eq!((violation.loop_start, violation.run.rounds.len()), (Some(0), 2));
-    assert_eq!(violation.run.rounds[1].after, violation.run.before);
+    assert_eq!(violation.run.end().now, violation.run.start().now);
     assert!(violation.run.rounds.iter().all(|round| round.good));
 }
 

@@ -103,10 +103,9 @@ fn a_walk_finds_what_is_too_large_to_enumerate_and_shrinks_it() {
     assert_eq!((found(&one), one.origin), (vec![("never", 9, 2)], Origin::Walk));
     let run = &one.assessment.report.violations[0].run;
     assert_eq!(
-        run.rounds[0]
-            .after
+        run.states_before(1)
             .iter()
-            .zip(&run.before)
+            .zip(run.states_before(0))
             .filter(|(after, before)| after != before)
             .count(),
         1,

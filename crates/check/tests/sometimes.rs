@@ -1,6 +1,6 @@
 //! `#[sometimes]` is answered with a shortest run, and is no success without one.
 
-use crate::runs::{WITH_X, system};
+use crate::runs::WITH_X;
 use crate::sketch::{BASE, Sketch, with};
 use crate::twin::{Twin, VALUES, World, inputs};
 use heardof::prelude::*;
@@ -112,8 +112,8 @@ fn the_run_is_as_short_as_brute_force_finds() {
         assert_eq!(runs[0], runs[1], "the run depends on the number of threads");
         for run in runs.iter().flatten() {
             run.replay(&machine).expect("the run replays");
-            let old = run.rounds.len().checked_sub(1).map(|k| system(run, k));
-            assert!(is_satisfied(&machine, old.as_ref(), &system(run, run.rounds.len())), "{spec}");
+            let old = run.rounds.len().checked_sub(1).map(|k| run.path.states[k].clone());
+            assert!(is_satisfied(&machine, old.as_ref(), run.end()), "{spec}");
         }
     }
 }
@@ -136,10 +136,7 @@ fn a_search_reaches_what_lies_beyond_the_default_phases() {
             .as_ref()
             .expect("each process coordinates three times");
         run.replay(&machine).expect("the run replays");
-        assert!(
-            run.rounds.len() == 9 && is_satisfied(&machine, None, &system(run, 9)),
-            "{condition}"
-        );
+        assert!(run.rounds.len() == 9 && is_satisfied(&machine, None, run.end()), "{condition}");
     }
 }
 

@@ -5,7 +5,6 @@ use heardof_check::{Options, Report, check, induction};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Machine, Subject};
-use heardof_core::system::SystemData;
 use heardof_core::{Pid, Program, Set};
 use heardof_test_support::twins;
 use std::path::Path;
@@ -69,48 +68,38 @@ pub fn runs_are_admitted(machine: &dyn Machine, report: &Report) {
         v.run
             .replay(machine)
             .unwrap_or_else(|error| panic!("{} `{}`: {error}", a.name, v.property));
-        let (mut now, mut kernel): (_, Set<Pid>) =
-            (v.run.before.clone(), Pid::all(v.run.n).collect());
-        for round in &v.run.rounds {
-            let halted = |p: &Pid| machine.halted(&now[p.index()]) == Ok(true);
+        let mut kernel: Set<Pid> = Pid::all(v.run.n).collect();
+        for (acts, system) in v.run.path.acts.iter().zip(&v.run.path.states) {
+            assert_eq!(system.kernel, kernel);
+            let halted = |p: &Pid| machine.halted(&system.now[p.index()]) == Ok(true);
             let active: Set<Pid> =
-                Pid::all(v.run.n).filter(|p| !halted(p) && !v.run.byzantine.contains(p)).collect();
-            let parameters = v.run.parameters.clone();
+                Pid::all(v.run.n).filter(|p| !halted(p) && !system.byzantine.contains(p)).collect();
+            let sets = acts.iter().map(|act| act.heard.clone()).collect();
             let heard = HeardOfData {
-                coins: round.coins.iter().map(|coin| *coin == Some(true)).collect(),
+                coins: acts.iter().map(|act| act.coin).collect(),
                 active: active.clone(),
-                byzantine: v.run.byzantine.clone(),
+                byzantine: system.byzantine.clone(),
                 kernel_before: kernel.clone(),
-                ..HeardOfData::benign(round.heard.clone(), round.number, parameters.clone())
-            };
-            let (first, byzantine) = (v.run.initially.clone(), v.run.byzantine.clone());
-            let system = SystemData {
-                now,
-                first,
-                round: round.number,
-                parameters,
-                kernel: kernel.clone(),
-                byzantine,
+                ..HeardOfData::benign(sets, system.round, system.parameters.clone())
             };
             for (k, spec) in a.specs.iter().enumerate().filter(|(_, s)| s.kind == SpecKind::Safety)
             {
                 let of = if spec.speaks == Speaks::Heard {
                     Subject::Heard(&heard)
                 } else {
-                    Subject::StateHeard(&system, &heard)
+                    Subject::StateHeard(system, &heard)
                 };
                 assert_eq!(
                     machine.holds(k, of),
                     Ok(true),
                     "{}: round {} of `{}`: `{}`",
                     a.name,
-                    round.number,
+                    system.round,
                     v.property,
                     spec.name
                 );
             }
-            kernel = kernel.filter(|q| active.all(|p| round.heard[p.index()].contains(q)));
-            now = round.after.clone();
+            kernel = kernel.filter(|q| active.all(|p| acts[p.index()].heard.contains(q)));
         }
     }
 }

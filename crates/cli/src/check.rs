@@ -19,20 +19,20 @@ use heardof_check::limits::Cause;
 use heardof_check::options::parameter_values;
 use heardof_check::run::search::{Origin, add_complete_part};
 use heardof_check::{
-    Assessment, CheckError, Limit, Monitor, Note, Options, Progress, Report, Searched, Values,
-    Violation, assess, assess_induction,
+    Assessment, CheckError, Limit, Monitor, Note, Options, Progress, Report, Values, Violation,
+    assess, assess_induction,
 };
 use heardof_core::machine::Machine;
 use heardof_core::{Bounds, Datum};
-use heardof_explorer::diagnosis::{Reason, outboxes};
+use heardof_explorer::checking::{Checked, Deepening, Explored, Plan};
+use heardof_explorer::diagnosis::Diagnosis;
 use heardof_explorer::page::story::Story;
 use heardof_explorer::page::{Page, tell};
 use heardof_explorer::parameters::constraint;
 use heardof_explorer::report::{
     figures_text, induction_figures_text, induction_summary, progress_text, requirements_text,
-    states_text, summary, verdict,
+    states_text, verdict,
 };
-use heardof_explorer::scenario::shrink::without_needless_faults;
 use serde_json::{Value, json};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::time::{Duration, Instant};
@@ -98,26 +98,34 @@ pub(crate) fn threads(given: Option<usize>) -> usize {
         .min(MAX_THREADS)
 }
 
+/// The plan of these arguments, without the parameters.
+fn plan(args: &args::Check) -> Plan {
+    let options = Options {
+        n: args.n.clone(),
+        phases: args.phases,
+        reduce: !args.engine.no_reduction,
+        liveness: !args.no_liveness,
+        threads: threads(args.threads),
+        ..Options::default()
+    };
+    let values = args.values.map(|values| match values {
+        args::Values::Fixed(k) => Values::Fixed(k),
+        args::Values::N => Values::N,
+    });
+    let deepening = match (args.all, args.shallow) {
+        (true, _) => Deepening::Never,
+        (false, true) => Deepening::NotForGivenSizes,
+        (false, false) => Deepening::WhereUseful,
+    };
+    Plan { options, values, time_limit: args.time_limit, seed: args.seed, deepening }
+}
+
 fn options(entry: &Entry, args: &args::Check) -> Result<Options, Failure> {
     let mut parameters = parameters(&*entry.machine, &args.parameters)?;
     if let Some(given) = &args.roles.roles {
         parameters.push(crate::roles::fixed(entry.machine.algorithm(), given)?);
     }
-    Ok(Options {
-        // A file may have an object beside the algorithm that `-n` is meant for.
-        n: if entry.machine.algorithm().is_object() { Some(1..=1) } else { args.n.clone() },
-        values: match args.values {
-            None => Options::default().values,
-            Some(args::Values::Fixed(k)) => Values::Fixed(k),
-            Some(args::Values::N) => Values::N,
-        },
-        phases: args.phases,
-        parameters,
-        reduce: !args.engine.no_reduction,
-        liveness: !args.no_liveness,
-        threads: threads(args.threads),
-        ..Options::default()
-    })
+    Ok(Options { parameters, ..plan(args).options(entry.machine.algorithm()) })
 }
 
 /// What is left of the limits for an algorithm whose check has `begun` earlier.
@@ -194,7 +202,7 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
                 .chain(args.time_limit.map(|limit| format!("--time-limit {}", time(limit)))),
         );
         words.extend(args.seed.map(|seed| format!("--seed {seed}")));
-        let samplers = search::samplers(args.time_limit, args.threads);
+        let samplers = plan(args).samplers();
         words.extend((samplers > 1).then(|| format!("--threads {samplers}")));
         None
     };
@@ -251,7 +259,7 @@ pub(crate) fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, 
             return Err(Failure::usage(why));
         }
         let confirmation = crate::rustc::before_check(registry, entry, args)?;
-        let notes = heardof_explorer::warnings::notes(&entry.program());
+        let written = &*entry.machine;
         let late = late::entry(entry, args);
         let entry = late.as_ref().unwrap_or(entry);
         let scheduled = entry.scheduled()?;
@@ -262,9 +270,9 @@ pub(crate) fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, 
                 json!({ "algorithm": entry.name, "verdict": Verdict::Undecided.word() }),
             )
         } else if args.induction {
-            check_induction(entry, args, begun, &mut page)?
+            check_induction((written, entry), args, begun, &mut page)?
         } else {
-            check_one(entry, args, (notes, begun), &mut page)?
+            check_one((written, entry), args, begun, &mut page)?
         };
         begun = now();
         verdict = verdict.and(one);
@@ -316,59 +324,59 @@ fn within_bounds(
     Ok((assessment, shown))
 }
 
+/// `entry` is what the checker explores for the `written` algorithm.
 fn check_one(
-    entry: &Entry,
+    (written, entry): (&dyn Machine, &Entry),
     args: &args::Check,
-    (notes, begun): (Vec<String>, Instant),
+    begun: Instant,
     page: &mut Page,
 ) -> Result<(Verdict, Value), Failure> {
     let options = options(entry, args)?;
     let (bar, printer) = (spinner(args.json), Printer::new(entry, args));
     let given = Origin::Bounds { phases: args.phases };
     let has_time = || args.time_limit.is_none_or(|limit| begun.elapsed() < limit);
-    let shrunk = |v: &Violation| without_needless_faults(&*entry.machine, v, &has_time);
     let show = |v: &Violation| {
         if !args.json {
             let reproduce = command(entry.argument(), args, v.run.n, given);
-            bar.suspend(|| printer.violation(&shrunk(v), &reproduce))
+            let diagnosis = Diagnosis::new(written.algorithm(), &*entry.machine, v, &has_time);
+            bar.suspend(|| printer.violation(&diagnosis, &reproduce))
         }
     };
     let (start, cpu) = (now(), cpu_seconds());
     let recorder = Recorder::new(entry, args.engine.interpret)?;
     let machine = recorder.machine();
     let mut sampled_branches = 0;
-    let result = if search::is_requested(args, machine) {
+    let result = if let Some(selected) = plan(args).search(machine) {
         let split = SplitRecorder::new(&recorder, args.engine.interpret)?;
+        let machines = [&split, split.for_samples()];
         let searched =
-            search::run(&entry.name, [&split, split.for_samples()], &options, (args, begun), &bar);
+            search::run(&entry.name, machines, (&options, selected), (args, begun), &bar);
         sampled_branches = split.only_sampled();
-        searched.map(|searched| (searched.assessment.clone(), vec![], Some(searched)))
+        searched.map(|searched| (Explored::Searched(searched.into()), vec![]))
     } else {
         let progress = |news| bar.set_message(progress_text(&entry.name, news));
-        within_bounds(machine, &options, limits(args, begun), &progress, &show)
-            .map(|(assessment, shown)| (assessment, shown, None))
+        let result = within_bounds(machine, &options, limits(args, begun), &progress, &show);
+        result.map(|(assessment, shown)| {
+            let found = assessment.report.violations.iter();
+            let is_shown = Vec::from_iter(found.map(|v| shown.contains(v)));
+            (Explored::WithinBounds(assessment.into()), is_shown)
+        })
     };
     bar.finish_and_clear();
-    let (mut assessment, shown, searched): (_, _, Option<Searched>) =
-        result.map_err(|e| refused(entry, args, e))?;
-    assessment.report.notes.extend(notes.into_iter().map(Note::Scope));
-    if machine.algorithm().is_object() {
-        requirements::restate_for_object(&mut assessment);
-    }
-    let violations = &mut assessment.report.violations;
-    let is_shown = Vec::from_iter(violations.iter().map(|v| shown.contains(v)));
-    violations.iter_mut().for_each(|v| *v = shrunk(v));
+    let (explored, is_shown) = result.map_err(|e| refused(entry, args, e))?;
+    let checked = Checked::new(written, &*entry.machine, explored, &has_time);
 
+    let (verdict, summary) = (checked.verdict(), checked.summary());
+    let Checked { assessment, searched, diagnoses } = checked;
     let report = &assessment.report;
     let (seconds, cpu) =
         (start.elapsed().as_secs_f64(), cpu_seconds().zip(cpu).map(|(now, then)| now - then));
-    let verdict = verdict(&assessment, &report.violations);
-    let summary = summary(verdict, &assessment, searched.as_ref());
     let sampled = searched.as_ref().map(|it| search::only_sampled(it, sampled_branches));
     let sampled = sampled.unwrap_or_default();
     let origin = searched.as_ref().map_or(given, |searched| searched.origin);
-    let reproduce = |v: &Violation| command(entry.argument(), args, v.run.n, origin);
-    let unshown = report.violations.iter().zip(is_shown).filter(|(_, it)| !it).map(|(v, _)| v);
+    let reproduce = |v: &Diagnosis| command(entry.argument(), args, v.violation.run.n, origin);
+    let unshown = diagnoses.iter().enumerate().filter(|(k, _)| is_shown.get(*k) != Some(&true));
+    let unshown = unshown.map(|(_, diagnosis)| diagnosis);
     let detail = (!args.json).then(|| args.detail().for_verdict(verdict));
     if detail == Some(Detail::Brief) {
         print_brief(entry, &assessment, &summary, seconds);
@@ -393,12 +401,13 @@ fn check_one(
     }
     if args.pictures.any() {
         let figures = figures_text(report) + &requirements_text(&assessment);
-        draw(page, machine, &reproduce, &report.violations, (verdict, &summary), &figures)?;
+        draw(page, &*entry.machine, &reproduce, &diagnoses, (verdict, &summary), &figures)?;
     }
     let violations: Vec<Value> =
-        report.violations.iter().map(|v| violation_json(entry, v, &reproduce(v))).collect();
+        diagnoses.iter().map(|v| violation_json(entry, v, &reproduce(v))).collect();
     let mut result = report_json(entry, report, verdict, seconds, cpu, violations);
     requirements::add_json(&mut result, entry, &assessment);
+    result["summary"] = json!(summary);
     result["branches"] = recorder.json(&assessment);
     result["search"] = json!(searched.as_ref().map(|it| search::to_json(it, sampled_branches)));
     Ok((verdict, result))
@@ -433,33 +442,33 @@ fn report_json(
 fn draw(
     page: &mut Page,
     machine: &dyn Machine,
-    reproduce: &dyn Fn(&Violation) -> String,
-    violations: &[Violation],
+    reproduce: &dyn Fn(&Diagnosis) -> String,
+    diagnoses: &[Diagnosis],
     (verdict, summary): (Verdict, &str),
     figures: &str,
 ) -> Result<(), Failure> {
     let a = machine.algorithm();
-    for v in violations {
-        let parameters = if v.run.parameters == Datum::Unit {
+    for diagnosis in diagnoses {
+        let v = &diagnosis.violation;
+        let parameters = if v.run.start().parameters == Datum::Unit {
             String::new()
         } else {
-            format!(", {}", v.run.parameters)
+            format!(", {}", v.run.start().parameters)
         };
         let undrawn =
             |why| Failure::usage(format!("{}: the counterexample cannot be drawn: {why}", a.name));
         let run = tell::violation(machine, v).map_err(undrawn)?;
-        let reason = Reason::of_violation(machine, v);
         let story = Story {
             of: format!("{}, n = {}{parameters}", a.name, v.run.n),
             verdict: v.explanation.clone(),
             holds: false,
-            remarks: meant(a, v).into_iter().chain(reason.iter().flat_map(Reason::lines)).collect(),
-            reproduce: reproduce(v),
+            remarks: meant(a, v).into_iter().chain(diagnosis.remarks()).collect(),
+            reproduce: reproduce(diagnosis),
             run,
         };
-        page.model_story(story, &outboxes(machine, &v.run));
+        page.model_story(story, diagnosis.outline.as_ref().map_or(&[], |it| &it.outboxes));
     }
-    if violations.is_empty() {
+    if diagnoses.is_empty() {
         page.verdict(&a.name, summary, verdict == Verdict::Holds, figures);
     }
     Ok(())
@@ -494,7 +503,7 @@ fn rate_text(report: &Report, cpu: f64) -> String {
 }
 
 fn check_induction(
-    entry: &Entry,
+    (written, entry): (&dyn Machine, &Entry),
     args: &args::Check,
     begun: Instant,
     page: &mut Page,
@@ -514,8 +523,10 @@ fn check_induction(
     let (report, seconds) = (&assessment.report, start.elapsed().as_secs_f64());
     let verdict = verdict(&assessment, &report.violations);
     let summary = induction_summary(verdict, &assessment);
-    let reproduce = |v: &Violation| {
-        command(entry.argument(), args, v.run.n, Origin::Bounds { phases: args.phases })
+    let diagnose = |found| Diagnosis::new(written.algorithm(), &*entry.machine, found, &|| true);
+    let diagnoses = Vec::from_iter(report.violations.iter().map(diagnose));
+    let reproduce = |v: &Diagnosis| {
+        command(entry.argument(), args, v.violation.run.n, Origin::Bounds { phases: args.phases })
     };
     let figures: Vec<Value> = report
         .figures
@@ -527,7 +538,7 @@ fn check_induction(
             page,
             &*entry.machine,
             &reproduce,
-            &report.violations,
+            &diagnoses,
             (verdict, &summary),
             &(induction_figures_text(report) + &requirements_text(&assessment)),
         )?;
@@ -540,14 +551,14 @@ fn check_induction(
         print!("{}", induction_figures_text(report));
         report.notes.iter().for_each(|note| println!("note: {note}"));
         let printer = Printer::new(entry, args);
-        for violation in &report.violations {
+        for violation in &diagnoses {
             printer.violation(violation, &reproduce(violation));
         }
         printer.witnesses(&assessment.requirements);
         println!("{}{summary} ({seconds:.2} s)\n", requirements_text(&assessment));
     }
     let violations: Vec<Value> =
-        report.violations.iter().map(|v| violation_json(entry, v, &reproduce(v))).collect();
+        diagnoses.iter().map(|v| violation_json(entry, v, &reproduce(v))).collect();
     let mut result = json!({
         "algorithm": entry.name, "verdict": verdict.word(), "seconds": seconds, "figures": figures, "violations": violations, "notes": report.notes,
     });

@@ -10,14 +10,15 @@ use crate::args;
 use crate::registry::Entry;
 use brief::{Brief, Shared};
 use heardof_check::scope::counted;
-use heardof_check::{Counterexample, Requirement, Violation, ViolationKind};
+use heardof_check::{Counterexample, Requirement, Violation};
 use heardof_core::history::{Span, Timeline};
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::{Choices, visible};
 use heardof_core::ir::schedule;
+use heardof_core::round::Act;
 use heardof_core::typed::Effects;
-use heardof_core::{Datum, Phase, Pid};
-use heardof_explorer::diagnosis::{Outline, Reason};
+use heardof_core::{Datum, Phase, Pid, Set};
+use heardof_explorer::diagnosis::{Diagnosis, Outline};
 use serde_json::{Value, json};
 use std::sync::{Mutex, PoisonError};
 
@@ -47,11 +48,12 @@ impl<'a> Printer<'a> {
     }
 
     /// Prints what is violated, the run, and the `command` that reproduces it.
-    pub(crate) fn violation(&self, v: &Violation, command: &str) {
-        print!("{}", self.violation_text(v, command));
+    pub(crate) fn violation(&self, diagnosis: &Diagnosis, command: &str) {
+        print!("{}", self.violation_text(diagnosis, command));
     }
 
-    pub(crate) fn violation_text(&self, v: &Violation, command: &str) -> String {
+    pub(crate) fn violation_text(&self, diagnosis: &Diagnosis, command: &str) -> String {
+        let v = &diagnosis.violation;
         let explanation = match &v.run.stuck {
             Some((_, why)) if self.entry.machine.algorithm().is_object() => {
                 format!("the object panics: {why}")
@@ -60,49 +62,21 @@ impl<'a> Printer<'a> {
         };
         let mut text =
             format!("\n{} `{}`: {explanation}\n", v.kind.word().to_uppercase(), v.property);
-        text += &self.run(&v.property, &v.run, Some(v));
+        text += &self.run(&v.property, &v.run, Some(diagnosis));
         if let Some(timeline) = timeline(self.entry, v) {
             text += "  the operations of the clients:\n";
             text.extend(timeline.to_string().lines().map(|line| format!("    {line}\n")));
         }
-        text.extend(self.crash_note(v).map(|note| format!("  note: {note}\n")));
+        text.extend(diagnosis.notes.iter().map(|note| format!("  note: {note}\n")));
         text + &format!("reproduce: {command}\n")
-    }
-
-    /// Names the processes that crash in the run, if the violated claim does not exempt them.
-    fn crash_note(&self, v: &Violation) -> Option<String> {
-        let typed = self.entry.program();
-        let claim = typed.specs.iter().find(|spec| spec.name == v.property)?;
-        if !matches!(v.kind, ViolationKind::Property | ViolationKind::Liveness)
-            || !typed.models_crashes()
-            || typed.halted.is_some()
-            || !v.run.byzantine.is_empty()
-            || claim.function.effects().contains(Effects::PAST_KERNEL)
-        {
-            return None;
-        }
-
-        let is_missed = |p: &Pid| {
-            v.run.rounds.iter().flat_map(|round| &round.heard).any(|heard| !heard.contains(p))
-        };
-        let crashed: Vec<String> =
-            Pid::all(v.run.n).filter(is_missed).map(|p| p.to_string()).collect();
-        (!crashed.is_empty()).then(|| {
-            format!(
-                "{} crashed. A crashed process still takes steps, and `{}` includes it. To exempt \
-             it, quantify over `s.correct()`, as the problem `CrashConsensus` does",
-                crashed.join(", "),
-                v.property
-            )
-        })
     }
 
     /// Prints the run of each `#[sometimes]` function that was reached, and ends the list of runs.
     pub(crate) fn witnesses(&self, requirements: &[Requirement]) {
         for Requirement { name, witness, .. } in requirements {
             let Some(run) = witness else { continue };
-            match run.rounds.last() {
-                Some(round) => println!("\nSOMETIMES `{name}`: reached in round {}", round.number),
+            match run.end().round.checked_sub(1).filter(|_| !run.rounds.is_empty()) {
+                Some(round) => println!("\nSOMETIMES `{name}`: reached in round {round}"),
                 None => println!("\nSOMETIMES `{name}`: reached at the start"),
             }
             print!("{}", self.run(name, run, None));
@@ -124,12 +98,13 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// `violation` is the one that has this run.
-    fn run(&self, name: &str, run: &Counterexample, violation: Option<&Violation>) -> String {
+    /// `diagnosis` is that of this run, if it is a violation.
+    fn run(&self, name: &str, run: &Counterexample, diagnosis: Option<&Diagnosis>) -> String {
         let machine = &*self.entry.machine;
         let a = machine.algorithm();
         let place = self.entry.place(name);
-        let reason = violation.and_then(|violation| Reason::of_violation(machine, violation));
+        let violation = diagnosis.map(|diagnosis| &diagnosis.violation);
+        let reason = diagnosis.and_then(|diagnosis| diagnosis.reason.as_ref());
 
         let mut text = String::new();
         text.extend(place.map(|(file, at)| format!("  --> {file}:{}:{}\n", at.line, at.column)));
@@ -139,17 +114,20 @@ impl<'a> Printer<'a> {
             printed.push(Printed { name: name.into(), run: run.clone(), outline: None });
             return text + &operations::text(run, violation.and_then(|it| it.request.as_ref()));
         }
-        text.extend(reason.as_ref().map(brief::why));
+        text.extend(reason.map(brief::why));
 
-        let outline = (!self.is_full && !run.before.is_empty()).then(|| match violation {
-            Some(violation) => Outline::of_violation(machine, violation, reason.as_ref()),
+        let outline = (!self.is_full && !run.start().now.is_empty()).then(|| match diagnosis {
+            Some(diagnosis) => diagnosis.outline.clone(),
             None => Outline::of_run(machine, run),
         });
         let mut printed = self.printed.lock().unwrap_or_else(PoisonError::into_inner);
-        if !run.before.is_empty() {
+        if !run.start().now.is_empty() {
             // The short form names the coordinator of each phase in its rows.
-            let shown =
-                if self.is_full { &run.parameters } else { schedule::given(&run.parameters) };
+            let shown = if self.is_full {
+                &run.start().parameters
+            } else {
+                schedule::given(&run.start().parameters)
+            };
             let parameters =
                 if *shown == Datum::Unit { String::new() } else { format!(", {shown}") };
             text += &format!("  n = {}{parameters}\n", run.n);
@@ -162,7 +140,7 @@ impl<'a> Printer<'a> {
                         typed: &self.entry.program(),
                         run,
                         outline,
-                        reason: reason.as_ref(),
+                        reason,
                         loop_start,
                         last_coordinator: self.last_coordinator(name, run),
                     };
@@ -188,10 +166,10 @@ impl<'a> Printer<'a> {
         typed.specs.iter().find(|spec| {
             spec.name == name && typed.visibly_has([&spec.function], Effects::COORDINATOR)
         })?;
-        let next = Some(run.rounds.last()?.number + 1)
-            .filter(|next| next.is_multiple_of(typed.rounds.len()))?;
+        let next = Some(run.end().round)
+            .filter(|next| !run.rounds.is_empty() && next.is_multiple_of(typed.rounds.len()))?;
         let phase = next / typed.rounds.len();
-        Some((phase, machine.coordinator(Phase::new(phase), run.n, &run.parameters).ok()?))
+        Some((phase, machine.coordinator(Phase::new(phase), run.n, &run.start().parameters).ok()?))
     }
 }
 
@@ -200,7 +178,7 @@ fn omission(outline: &Outline) -> String {
     match outline.left_out {
         None | Some(0) => String::new(),
         Some(count) => format!(
-            "  left out: {} without effect on the violation; --full shows all\n",
+            "  left out: {} that the violation does not need; --full shows all\n",
             counted(count, "step")
         ),
     }
@@ -211,7 +189,7 @@ fn timeline(entry: &Entry, Violation { property, run, .. }: &Violation) -> Optio
     let a = entry.machine.algorithm();
     a.linearizable().filter(|spec| a.specs[*spec].name == *property)?;
 
-    Some(Timeline::of(run.rounds.first()?.number, &run.calls(&*entry.machine)?))
+    Some(Timeline::of(run.rounds.first().map(|_| run.start().round)?, &run.calls(&*entry.machine)?))
 }
 
 fn span_json(Span { process, operation, started, answered }: Span) -> Value {
@@ -228,16 +206,14 @@ fn shared<'a>(
     (run, outline): (&Counterexample, &Outline),
     loop_start: Option<usize>,
 ) -> Option<Shared<'a>> {
-    let start = |run: &Counterexample| {
-        (run.parameters.clone(), run.byzantine.clone(), run.initially.clone(), run.before.clone())
-    };
     let common = |earlier: &'a Printed| {
-        let own = run.rounds.iter().zip(&outline.steps);
-        let others = earlier.run.rounds.iter().zip(&earlier.outline.as_ref()?.steps);
+        let own = run.path.acts.iter().zip(&run.rounds).zip(&outline.steps);
+        let others = earlier.run.path.acts.iter().zip(&earlier.run.rounds);
+        let others = others.zip(&earlier.outline.as_ref()?.steps);
         let rounds = own.zip(others).take_while(|(own, other)| own == other).count();
         Some(Shared { name: &earlier.name, rounds: rounds.min(loop_start.unwrap_or(rounds)) })
     };
-    let candidates = printed.iter().rev().filter(|earlier| start(&earlier.run) == start(run));
+    let candidates = printed.iter().rev().filter(|earlier| earlier.run.start() == run.start());
     candidates
         .filter_map(common)
         .filter(|shared| shared.rounds >= MIN_SHARED_ROUNDS)
@@ -245,44 +221,55 @@ fn shared<'a>(
 }
 
 /// The fields of a run in `--json`.
-pub(crate) fn run_json(run: &Counterexample) -> Value {
-    let rounds: Vec<Value> = run
-        .rounds
-        .iter()
-        .map(|r| {
-            let heard: Vec<Vec<usize>> = r.heard.iter().map(|h| h.iter().map(|p| p.index()).collect()).collect();
-            let after: Vec<String> = r.after.iter().map(|state| visible(state).to_string()).collect();
-            let forged = r.forged.iter().enumerate().flat_map(|(to, of)| {
-                of.iter().map(move |(from, m)| json!({ "from": from.index(), "to": to, "message": m.to_string() }))
-            });
-            let forged: Vec<Value> = forged.collect();
-            let choices = Vec::from_iter(r.requests.iter().map(|request| Choices::of(request.as_ref())));
-            let requests: Vec<Option<String>> = choices.iter().map(|of| of.request.as_ref().map(Datum::to_string)).collect();
-            let late = choices.iter().enumerate().flat_map(|(from, of)| {
-                of.late.iter().map(move |(to, m)| json!({ "from": from, "to": to.index(), "message": m.to_string() }))
-            });
-            let restarts = Vec::from_iter((0..run.n).filter(|p| choices[*p].restarts));
-            json!({
-                "round": r.number, "name": r.name, "heard": heard, "forged": forged, "late": Vec::from_iter(late), "restarts": restarts,
-                "coins": r.coins, "requests": requests, "ties": r.ties, "good": r.good, "after": after,
-            })
+pub(crate) fn run_json(a: &Algorithm, run: &Counterexample) -> Value {
+    let texts = |values: &[Datum]| Vec::from_iter(values.iter().map(|it| visible(it).to_string()));
+    let indices = |set: &Set<Pid>| Vec::from_iter(set.iter().map(|p| p.index()));
+    let link = |from: usize, to: usize, message: &Datum| json!({ "from": from, "to": to, "message": message.to_string() });
+
+    let round = |(k, acts): (usize, &Vec<Act>)| {
+        let number = run.path.states[k].round;
+        let choices = Vec::from_iter(acts.iter().map(|act| Choices::of(act.request.as_ref())));
+        let forged = acts.iter().enumerate().flat_map(|(to, act)| {
+            act.forged.iter().map(move |(from, message)| link(from.index(), to, message))
+        });
+        let late = choices.iter().enumerate().flat_map(|(from, of)| {
+            of.late.iter().map(move |(to, message)| link(from, to.index(), message))
+        });
+        let requests = choices.iter().map(|of| of.request.as_ref().map(Datum::to_string));
+        json!({
+            "round": number,
+            "name": a.rounds[number % a.rounds.len()].name,
+            "heard": Vec::from_iter(acts.iter().map(|act| indices(&act.heard))),
+            "forged": Vec::from_iter(forged),
+            "late": Vec::from_iter(late),
+            "restarts": Vec::from_iter((0..run.n).filter(|p| choices[*p].restarts)),
+            "coins": Vec::from_iter(Pid::all(run.n).map(|p| run.coin(k, p))),
+            "requests": Vec::from_iter(requests),
+            "ties": Vec::from_iter(acts.iter().map(|act| &act.ties)),
+            "good": run.rounds[k].good,
+            "after": texts(run.states_before(k + 1)),
         })
-        .collect();
-    let texts = |values: &[Datum]| {
-        values.iter().map(|value| visible(value).to_string()).collect::<Vec<_>>()
     };
     json!({
-        "n": run.n, "parameters": run.parameters.to_string(), "byzantine": run.byzantine.iter().map(|p| p.index()).collect::<Vec<_>>(),
-        "inputs": texts(&run.inputs), "before": texts(&run.before), "rounds": rounds,
+        "n": run.n,
+        "parameters": run.start().parameters.to_string(),
+        "byzantine": indices(&run.start().byzantine),
+        "inputs": texts(&run.path.inputs),
+        "before": texts(&run.start().now),
+        "rounds": Vec::from_iter(run.path.acts.iter().enumerate().map(round)),
     })
 }
 
-pub(crate) fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
+pub(crate) fn violation_json(entry: &Entry, diagnosis: &Diagnosis, command: &str) -> Value {
+    let v = &diagnosis.violation;
     let mut out = json!({ "algorithm": entry.name, "property": v.property, "kind": v.kind.word(), "explanation": v.explanation });
-    if let (Value::Object(out), Value::Object(run)) = (&mut out, run_json(&v.run)) {
+    if let (Value::Object(out), Value::Object(run)) =
+        (&mut out, run_json(entry.machine.algorithm(), &v.run))
+    {
         out.extend(run);
     }
-    out["why"] = json!(Reason::of_violation(&*entry.machine, v).map(|reason| reason.json()));
+    out["why"] = json!(diagnosis.reason.as_ref().map(|reason| reason.json()));
+    out["notes"] = json!(diagnosis.notes);
     out["loop_start"] = json!(v.loop_start);
     if v.loop_grows {
         out["loop_grows"] = json!(true);

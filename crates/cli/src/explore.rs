@@ -7,16 +7,12 @@ mod server;
 use crate::args::{self, Exports};
 use crate::registry::{Entry, Registry};
 use crate::{Failure, Verdict, scenario, source};
-use heardof_check::{Violation, ViolationKind};
-use heardof_explorer::explore::{Bounds, Session};
+use heardof_check::Violation;
+use heardof_explorer::explore::{Session, Settings};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::{Subject, import, itf, recordings, text};
 use opening::Opened;
 use std::path::Path;
-use std::time::Duration;
-
-/// The default time limit of a search from the page.
-const SEARCH_TIME: Duration = Duration::from_secs(10);
 
 pub(crate) fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Failure> {
     let entry = only_entry(registry, &args.algorithm)?;
@@ -32,8 +28,13 @@ pub(crate) fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdi
     let file =
         entry.file.as_ref().map(|_| source::parts(&args.algorithm).0).filter(|file| *file != "-");
     let mut host = host::LocalHost::new(file, registry.files(entry), registry);
-    let bounds = Bounds { values: args.values, time: args.time_limit.unwrap_or(SEARCH_TIME) };
-    let mut session = Session::new(model, opened.run, opened.remarks, &mut host, bounds);
+    let settings = Settings {
+        n: args.n,
+        parameters: crate::check::parameters(model.plain(), &args.parameters)?,
+        values: args.values,
+        time: args.time_limit.unwrap_or(Settings::default().time),
+    };
+    let mut session = Session::new(model, opened.run, opened.remarks, &mut host, settings);
     server::serve(listener, &entry.name, &mut session).map(|()| Verdict::Holds)
 }
 
@@ -67,11 +68,8 @@ pub(crate) fn save(
 ) -> Result<(), Failure> {
     let model = &scenario::model(registry, entry)?;
     let subject = subject(entry, entry.argument());
-    let run = import::counterexample(model, &subject, &found.run, None);
-    let mut run = run.map_err(|why| Failure::usage(format!("--save: {why}")))?;
-    if found.kind == ViolationKind::Liveness {
-        run.expect_liveness(model, found);
-    }
+    let run = import::violation(model, &subject, found, None);
+    let run = run.map_err(|why| Failure::usage(format!("--save: {why}")))?;
     write(path, text::print(&run.as_test(model), model.algorithm()))
 }
 

@@ -182,7 +182,7 @@ pub(crate) fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict
                     .join(" "),
                 run: picture,
             };
-            let outboxes = outboxes_of(&model, &run, 0..run.frames().len());
+            let outboxes = outboxes_of(&model, &run);
             page.model_story(story, &outboxes);
         }
     }

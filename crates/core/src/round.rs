@@ -41,11 +41,10 @@ impl Act {
     }
 }
 
-/// A run from the first states of some inputs.
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
+/// A run: its systems, and the adversary's choices between them.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Run {
-    /// One for each process.
+    /// One for each process; none if the run starts in a state that need not be reachable.
     pub inputs: Vec<Datum>,
     /// The start, and the system after each round.
     pub states: Vec<SystemData>,

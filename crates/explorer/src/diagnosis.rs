@@ -7,16 +7,65 @@
 //! Example: two servers of Raft have committed different entries. The [`Reason`] names them and the
 //! index, and the [`Outline`] has the steps that have led to their logs and commit indices.
 //!
-//! No verdict depends on this module.
+//! No verdict depends on this module. But an explanation is a claim too, so each fact of a reason
+//! is evaluated as it is printed, and the steps of an outline are executed.
 
+mod causes;
+pub(crate) mod notes;
 mod outboxes;
 mod outline;
 mod reason;
-pub(crate) mod trace;
+mod scene;
+mod short_run;
 
+pub use causes::{Causes, Message};
 pub use outboxes::outboxes;
-pub use outline::{Outline, Step};
+pub use outline::{Outline, OutlineError, Step};
 pub use reason::Reason;
+
+use crate::scenario::shrink::without_needless_faults;
+use heardof_check::Violation;
+use heardof_core::ir::Algorithm;
+use heardof_core::machine::Machine;
+
+/// A violation with all that a view says about it.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Diagnosis {
+    /// Its run has no needless fault.
+    pub violation: Violation,
+    pub reason: Option<Reason>,
+    pub outline: Result<Outline, OutlineError>,
+    /// What the violation does not mean.
+    pub notes: Vec<String>,
+}
+
+impl Diagnosis {
+    /// `machine` is what the checker has explored for the `written` algorithm. Faults are removed
+    /// only while it `has_time`.
+    pub fn new(
+        written: &Algorithm,
+        machine: &dyn Machine,
+        found: &Violation,
+        has_time: &dyn Fn() -> bool,
+    ) -> Diagnosis {
+        let violation = without_needless_faults(machine, found, has_time);
+        let specs = &machine.algorithm().specs;
+        let spec = specs.iter().position(|spec| spec.name == violation.property);
+
+        let reason = spec.and_then(|spec| {
+            Reason::new(written, machine, spec, violation.run.subject(specs[spec].speaks)?)
+        });
+        let outline = Outline::of_violation(machine, &violation, reason.as_ref());
+        let notes = notes::notes(machine, &violation);
+        Diagnosis { violation, reason, outline, notes }
+    }
+
+    /// The lines of the reason, then the notes.
+    pub fn remarks(&self) -> Vec<String> {
+        let notes = self.notes.iter().map(|note| format!("note: {note}"));
+        self.reason.iter().flat_map(Reason::lines).chain(notes).collect()
+    }
+}
 
 #[cfg(test)]
 mod tests;

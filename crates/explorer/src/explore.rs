@@ -14,7 +14,6 @@ mod address;
 mod coverage;
 mod crash;
 mod edit;
-mod expression;
 mod host;
 mod inspector;
 mod search;
@@ -24,7 +23,7 @@ mod view;
 pub use action::{Reply, Request};
 pub use coverage::marks;
 pub use host::Host;
-pub use search::Bounds;
+pub use search::Settings;
 pub use session::Session;
 
 /// The document of the page. It loads `/explore.css` and `/explore.js`.

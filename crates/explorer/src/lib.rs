@@ -7,8 +7,10 @@
 #![allow(missing_docs, reason = "the items are public only for `heardof-cli`")]
 
 pub mod arguments;
+pub mod checking;
 pub mod diagnosis;
 pub mod explore;
+mod expression;
 pub mod page;
 pub mod parameters;
 pub mod report;

@@ -13,8 +13,8 @@ pub use summary::{induction_summary, short_summary, summary};
 use crate::Verdict;
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
+use heardof_check::Progress;
 use heardof_check::scope::{Scope, counted};
-use heardof_check::{Progress, Violation, ViolationKind};
 
 pub fn progress_text(name: &str, Progress { n, done, total }: Progress) -> String {
     format!("{name}: n = {n}, {done} of {total} initial configurations")
@@ -36,18 +36,6 @@ pub fn finished_safety_text(name: &str, scope: &Scope, states: u64) -> String {
 /// A search begins random walks.
 pub fn walking_text(name: &str, n: usize, phases: usize) -> String {
     format!("{name}: n = {n}, random walks of up to {}", counted(phases, "phase"))
-}
-
-/// The violation that the explorer opens: of a property if there is one, and of liveness last.
-pub fn first_to_open<'a>(all: impl Iterator<Item = &'a Violation>) -> Option<&'a Violation> {
-    all.filter(|found| has_run(found)).min_by_key(|found| {
-        (found.kind != ViolationKind::Property, found.kind == ViolationKind::Liveness)
-    })
-}
-
-/// Whether a run shows the violation. Vacuous assumptions admit none.
-pub fn has_run(violation: &Violation) -> bool {
-    violation.kind != ViolationKind::Vacuous
 }
 
 /// The remark on a counterexample that the explorer does not mark, such as one to liveness.

@@ -29,8 +29,8 @@ pub(crate) use declared::{declare, uncalled};
 pub use extension::{Choices, Extension, given_request, is_calm, is_hidden, visible};
 pub use fields::counting_limits;
 pub use heardof_model::ir::reserved::RESTART;
-pub(crate) use steps::{AFTER, BETWEEN, with_written_properties};
-pub use steps::{before_restart, is_earlier_value, overwritten};
+pub(crate) use steps::{AFTER, with_written_properties};
+pub use steps::{BETWEEN, before_restart, is_earlier_value, overwritten};
 
 use crate::sorts::{SortError, Ty, spec_parameters};
 use crate::typed::{Function, Spec, Typed};

@@ -6,7 +6,7 @@
 use crate::{Diagnostic, brackets, file};
 use heardof_core::describe::{DescribeError, with_helper};
 use heardof_core::ir::ascription::{Ascription, Subject};
-use heardof_core::ir::{Algorithm, Expr, Function, Pos, text};
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Pos, text};
 use heardof_syntax::Errors;
 use heardof_syntax::lower::{self, Item, Rules, Sibling};
 use syn::parse::Parser;
@@ -15,7 +15,8 @@ use syn::parse::Parser;
 const NAME: &str = "the expression";
 
 /// `algorithm` with `source` as its last helper. `variables` are the names and types of the
-/// parameters.
+/// parameters. Beside a system `s`, a field of a `Pid` variable is that of its state: `p0.x` is
+/// `s[p0].x`.
 ///
 /// # Errors
 /// The first error, at its position in `source`.
@@ -74,6 +75,21 @@ fn helper(
             Ascription::Type(Subject::Variable(name.clone()), written.to_string()).around(body),
         )
     };
-    let body = function.body.map(|body| variables.iter().fold(body, ascribe));
+    let body = function.body.map(|mut body| {
+        index_processes(&mut body, variables);
+        variables.iter().fold(body, ascribe)
+    });
     Ok(Function { name: NAME.into(), params: function.params, body })
+}
+
+fn index_processes(e: &mut Expr, variables: &[(String, &str)]) {
+    let is_declared = |name: &str, ty: &str| variables.contains(&(name.into(), ty));
+    if let ExprNode::Field(of, _) = &mut e.node
+        && matches!(&of.node, ExprNode::Var(name) if is_declared(name, "Pid"))
+        && is_declared("s", "System")
+    {
+        let system = Expr { at: of.at, node: ExprNode::Var("s".into()) };
+        of.node = ExprNode::Index(Box::new(system), of.clone());
+    }
+    e.children_mut().into_iter().for_each(|child| index_processes(child, variables));
 }

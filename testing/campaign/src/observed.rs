@@ -115,7 +115,8 @@ fn compare_violations(
 ) -> Result<Vec<String>, Disagreement> {
     let mut found = BTreeMap::new();
     for violation in &checked.report.violations {
-        violation.run.replay(machine).map_err(disagreement("a run does not replay"))?;
+        let replayed = violation.run.replay(machine).map_err(|error| error.to_string());
+        replayed.map_err(disagreement("a run does not replay"))?;
         let rounds = violation.run.rounds.len() + usize::from(violation.property == STUCK);
         found.insert(violation.property.clone(), rounds);
     }

@@ -48,5 +48,6 @@ mod simulated;
 mod simulated_services;
 mod smoke;
 mod table;
+mod truthful;
 mod verdicts;
 mod verdicts_model;

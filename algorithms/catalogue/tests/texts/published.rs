@@ -228,7 +228,7 @@ fn a_byzantine_process_breaks_ibft_and_zyzzyva() {
         let found: Vec<(&str, usize)> = report
             .violations
             .iter()
-            .map(|v| (v.property.as_str(), v.run.byzantine.len()))
+            .map(|v| (v.property.as_str(), v.run.start().byzantine.len()))
             .collect();
         assert_eq!(found, [(property, 1)], "heardof check {name} -n {n} --phases {phases}");
         assert_eq!(report.violations[0].run.replay(&*entry.machine), Ok(()), "{name}");

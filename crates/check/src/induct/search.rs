@@ -571,22 +571,13 @@ impl Search<'_, '_> {
             return Ok(());
         }
         let system = self.stepper.system(row, &self.firsts);
-        let mut run = Counterexample {
-            n: system.now.len(),
-            parameters: system.parameters,
-            inputs: vec![],
-            initially: system.first,
-            before: system.now,
-            rounds: vec![],
-            byzantine: system.byzantine,
-            stuck: None,
-        };
+        let mut run = Counterexample::new(vec![], system);
         if let Some(new) = new {
             let found = self
                 .stepper
                 .concrete(row, &self.firsts, &self.rule, new, true, false)
                 .map_err(stuck("a step"))?;
-            run.rounds.extend(found.map(|c| c.round));
+            found.into_iter().for_each(|concrete| run.push(concrete.round));
         }
         self.violations.push(Violation::new(property, ViolationKind::Induction, explanation, run));
         Ok(())

@@ -247,14 +247,5 @@ pub(super) fn vacuous(unsatisfied: Vec<String>, explanation: String, size: &Figu
 
 /// A violation that no run shows.
 fn no_run(size: &Figures) -> Counterexample {
-    Counterexample {
-        n: size.n,
-        parameters: size.parameters.clone(),
-        inputs: vec![],
-        initially: vec![],
-        before: vec![],
-        rounds: vec![],
-        byzantine: Set::new(),
-        stuck: None,
-    }
+    Counterexample::starting((size.n, size.parameters.clone(), Set::new()), vec![], vec![])
 }

@@ -2,7 +2,7 @@
 
 use super::lasso::{Lasso, lasso};
 use super::too_large;
-use crate::counterexample::{Counterexample, PanicCauses, Round};
+use crate::counterexample::{Counterexample, Labels, PanicCauses, Round};
 use crate::error::is_panic;
 use crate::explore::{Broken, Explored, Found};
 use crate::guided::Breach;
@@ -19,15 +19,11 @@ use heardof_core::ir::adversary::{Extension, overwritten};
 use heardof_core::ir::{Algorithm, Speaks, SpecKind, schedule};
 use heardof_core::machine::{Machine, Stuck};
 use heardof_core::round::{self, Run};
+use heardof_core::system::SystemData;
 use heardof_core::{Datum, Pid};
 
 fn stuck(why: Stuck) -> CheckError {
     CheckError::Stuck { function: "a step of a counterexample".into(), why }
-}
-
-/// The number of the round after `run`.
-fn next_number(stepper: &Stepper<'_>, run: &Counterexample) -> usize {
-    stepper.set.origin.map_or(0, |state| state.round) + run.rounds.len()
 }
 
 /// Walks concretely along canonical rows, from the inputs.
@@ -42,16 +38,13 @@ fn walk(
     let states = |stepper: &Stepper<'_>, row: &[u32]| {
         row[..n].iter().map(|p| stepper.locals.value(stepper.now(*p)).clone()).collect::<Vec<_>>()
     };
-    let before = states(stepper, &row);
-    let mut run = Counterexample {
-        n,
-        parameters: stepper.set.parameters.clone(),
-        inputs: explored.inputs.clone(),
-        initially: stepper.set.origin.map_or(&before, |state| &state.first).clone(),
-        before,
-        rounds: vec![],
-        byzantine: set_of(stepper.set.fault.byzantine),
-        stuck: None,
+    let (inputs, now) = (explored.inputs.clone(), states(stepper, &row));
+    let mut run = match stepper.set.origin {
+        Some(origin) => Counterexample::new(inputs, SystemData { now, ..origin.clone() }),
+        None => {
+            let byzantine = set_of(stepper.set.fault.byzantine);
+            Counterexample::starting((n, stepper.set.parameters.clone(), byzantine), inputs, now)
+        }
     };
     for target in path.iter().skip(1) {
         row = extend(stepper, explored, &phases.any, &mut run, &row, target, false)?;
@@ -74,8 +67,7 @@ fn extend(
     let concrete =
         stepper.concrete(row, &explored.firsts, rule, target, false, is_good).map_err(stuck)?;
     let concrete = concrete.ok_or_else(|| not_concrete(run))?;
-    // Rounds that the text does not tell apart are numbered on.
-    run.rounds.push(Round { number: next_number(stepper, run), ..concrete.round });
+    run.push(concrete.round);
     Ok(concrete.row)
 }
 
@@ -121,7 +113,7 @@ fn last_step(
         return Ok(next);
     }
     // The same state is also reached by a step in which the processes have other roles.
-    run.rounds.pop();
+    run.truncate(run.rounds.len() - 1);
     let (rule, mut steps) = (&phases.any[stepper.round(row) % stepper.rounds], vec![]);
     // If a step is stuck, the exploration has seen only those before it.
     let _ =
@@ -134,7 +126,7 @@ fn last_step(
         .concrete(row, firsts, rule, exact, true, false)
         .map_err(stuck)?
         .ok_or_else(|| not_concrete(run))?;
-    run.rounds.push(Round { number: next_number(stepper, run), ..concrete.round });
+    run.push(concrete.round);
     Ok(concrete.row)
 }
 
@@ -222,22 +214,6 @@ impl Violation {
     /// The violation of a property of states after the acts of `run`.
     pub fn of_run(machine: &dyn Machine, property: &str, run: &Run) -> Option<Violation> {
         let start = run.states.first()?;
-        let mut rounds = vec![];
-        for (acts, [before, after]) in run.acts.iter().zip(run.states.array_windows()) {
-            let plain = round::Round::after(machine, before).ok()?;
-            rounds.push(Round {
-                number: plain.number,
-                name: machine.algorithm().rounds[plain.place].name.clone(),
-                heard: acts.iter().map(|act| act.heard.clone()).collect(),
-                forged: acts.iter().map(|act| act.forged.clone()).collect(),
-                coins: acts.iter().map(|act| act.coin.then_some(true)).collect(),
-                requests: acts.iter().map(|act| act.request.clone()).collect(),
-                ties: acts.iter().map(|act| act.ties.clone()).collect(),
-                good: false,
-                after: after.now.clone(),
-            });
-        }
-
         // Each state names only the coordinator of its own phase.
         let leader = |state| Some(round::Round::after(machine, state).ok()?.coordinator);
         let firsts = run.states.iter().step_by(machine.algorithm().rounds.len());
@@ -247,18 +223,18 @@ impl Violation {
             false => start.parameters.clone(),
         };
 
-        let run = Counterexample {
-            n: start.now.len(),
-            parameters,
-            inputs: run.inputs.clone(),
-            initially: start.first.clone(),
-            before: start.now.clone(),
-            rounds,
-            byzantine: start.byzantine.clone(),
-            stuck: None,
-        };
+        let start = SystemData { parameters, ..start.clone() };
+        let mut shown = Counterexample::new(run.inputs.clone(), start);
+        for (acts, [before, after]) in run.acts.iter().zip(run.states.array_windows()) {
+            let active =
+                round::Round::after(machine, before).ok()?.active(&before.byzantine).ok()?;
+            let tossed = Pid::all(acts.len()).filter(|p| acts[p.index()].coin).collect();
+            let labels = Labels { good: false, tossed };
+            shown.push(Round { acts: acts.clone(), labels, active, after: after.now.clone() });
+        }
+
         let explanation = format!("`{property}` does not hold");
-        Some(Violation::new(property.into(), ViolationKind::Property, explanation, run))
+        Some(Violation::new(property.into(), ViolationKind::Property, explanation, shown))
     }
 
     /// The violation that the guided sampler has found in `run`.
@@ -336,10 +312,8 @@ pub(super) fn show_found(
                 cause += &format!(", on the request {request}");
                 asked = Some(request);
             }
-            let explanation = format!(
-                "{process} has no next state in round {}: {why}{cause}",
-                next_number(stepper, &run)
-            );
+            let explanation =
+                format!("{process} has no next state in round {}: {why}{cause}", run.end().round);
             run.stuck = Some((process, why));
             ("stuck".into(), ViolationKind::Stuck, explanation)
         }
@@ -433,17 +407,8 @@ pub(super) fn show_init(stepper: &mut Stepper<'_>, inputs: &[Datum]) -> Option<V
         "{p} has no first state for the input {}, with n = {n}{with}: {why}",
         inputs[p.index()]
     );
-    let (byzantine, inputs) = (set_of(stepper.set.fault.byzantine), inputs.to_vec());
-    let run = Counterexample {
-        n,
-        parameters,
-        inputs,
-        initially: vec![],
-        before: vec![],
-        rounds: vec![],
-        byzantine,
-        stuck: None,
-    };
+    let byzantine = set_of(stepper.set.fault.byzantine);
+    let run = Counterexample::starting((n, parameters, byzantine), inputs.to_vec(), vec![]);
     Some(Violation::new("init".into(), ViolationKind::Stuck, explanation, run))
 }
 

@@ -69,7 +69,7 @@ pub(super) fn find(
     let Some((first, end)) = found else { return Ok(Some(Stall::Long(run))) };
 
     let stem = run.rounds.len() - (path.len() - 1);
-    run.rounds.truncate(stem + end);
+    run.truncate(stem + end);
     Ok(Some(Stall::Endless(endless(a, termination, run, stem + first))))
 }
 

@@ -12,7 +12,6 @@ use crate::counterexample::{Counterexample, Round, Way};
 use crate::explore::{Explored, Halt};
 use crate::fault::{Heard, subsets};
 use crate::hash::{FastMap, members};
-use crate::predicate::set_of;
 use crate::step::{Draw, Situation, Viewed};
 use crate::work::{self, evaluation};
 use heardof_core::ir::adversary::Choices;
@@ -376,19 +375,11 @@ impl<'c> Surveyor<'c> {
             rounds.push(round);
             row = next;
         }
-        rounds.iter_mut().enumerate().for_each(|(number, round)| round.number = number);
 
         let start = walker.stepper.system(explored.states.row(0), &explored.firsts);
-        Some(Counterexample {
-            n: start.now.len(),
-            parameters: start.parameters,
-            inputs: explored.inputs.clone(),
-            initially: start.first,
-            before: start.now,
-            rounds,
-            byzantine: set_of(walker.stepper.set.fault.byzantine),
-            stuck: None,
-        })
+        let mut run = Counterexample::new(explored.inputs.clone(), start);
+        rounds.into_iter().for_each(|round| run.push(round));
+        Some(run)
     }
 
     /// An admitted move in which the process performs `own`, and the row after it. The others hear

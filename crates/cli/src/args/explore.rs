@@ -74,9 +74,9 @@ pub(crate) struct Explore {
     #[arg(brief = "How many messages may arrive late")]
     pub late: Option<u8>,
     /// How many values an input, a request or a forged message can have in --check and in a search
-    /// from the page
-    #[arg(long, value_parser = parse::count, default_value = "2", value_name = "NUMBER")]
-    pub values: usize,
+    /// from the page [default: 2]
+    #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
+    pub values: Option<usize>,
     /// Time for a search from the page [default: 10s], for --check [default: 2m], and for each
     /// condition of --prove [default: 1m]
     #[arg(long, value_parser = parse::duration, value_name = "TIME")]

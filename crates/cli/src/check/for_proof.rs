@@ -4,16 +4,17 @@
 //! Example: `prove paxos.rs` runs the search of `check paxos.rs --time-limit 10s --no-liveness`,
 //! and prints its violations.
 
-use super::{command, options, search};
+use super::{command, options, plan, search};
 use crate::args::{self, Args, Command};
 use crate::counterexample::{Printer, violation_json};
 use crate::registry::Entry;
 use crate::show::now;
 use clap::Parser;
 use heardof_check::{Violation, ViolationKind};
-use heardof_explorer::scenario::shrink::without_needless_faults;
+use heardof_explorer::diagnosis::Diagnosis;
 use indicatif::ProgressBar;
 use serde_json::Value;
+use std::ops::Range;
 use std::time::Duration;
 
 /// The violations that a search has found.
@@ -23,6 +24,8 @@ pub(crate) struct Violations {
     args: args::Check,
     /// Each with the command that shows it again.
     found: Vec<(Violation, String)>,
+    /// One for each of them.
+    diagnoses: Vec<Diagnosis>,
 }
 
 impl Violations {
@@ -40,7 +43,7 @@ impl Violations {
         let searched = search::run(
             &entry.name,
             [&*explored.machine; 2],
-            &options(explored, &args).ok()?,
+            (&options(explored, &args).ok()?, plan(&args).search(&*explored.machine)?),
             (&args, now()),
             bar,
         )
@@ -51,22 +54,30 @@ impl Violations {
         };
         let found: Vec<_> =
             searched.assessment.report.violations.iter().cloned().map(with_command).collect();
-        (!found.is_empty()).then(|| Violations { scheduled, args, found }.shrunk(entry))
+        (!found.is_empty()).then(|| Violations::diagnosed(entry, scheduled, args, found))
     }
 
     /// Violations that another search has found, each with its command. `None` if there is none.
     pub(crate) fn new(entry: &Entry, found: Vec<(Violation, String)>) -> Option<Violations> {
         found.first()?;
         let scheduled = entry.scheduled().ok()?;
-        Some(Violations { scheduled, args: defaults()?, found }.shrunk(entry))
+        Some(Violations::diagnosed(entry, scheduled, defaults()?, found))
     }
 
-    fn shrunk(mut self, entry: &Entry) -> Violations {
-        let machine = &*self.scheduled.as_ref().unwrap_or(entry).machine;
-        for (violation, _) in &mut self.found {
-            *violation = without_needless_faults(machine, violation, &|| true);
+    fn diagnosed(
+        entry: &Entry,
+        scheduled: Option<Entry>,
+        args: args::Check,
+        mut found: Vec<(Violation, String)>,
+    ) -> Violations {
+        let machine = &*scheduled.as_ref().unwrap_or(entry).machine;
+        let mut diagnoses = vec![];
+        for (violation, _) in &mut found {
+            let diagnosis = Diagnosis::new(entry.machine.algorithm(), machine, violation, &|| true);
+            violation.clone_from(&diagnosis.violation);
+            diagnoses.push(diagnosis);
         }
-        self
+        Violations { scheduled, args, found, diagnoses }
     }
 
     /// Each violation, with the command that shows it again.
@@ -75,34 +86,39 @@ impl Violations {
     }
 
     pub(crate) fn print(&self, entry: &Entry) {
-        println!("{}", self.text(entry, &self.found));
+        println!("{}", self.text(entry, 0..self.found.len()));
     }
 
     /// The run that says most: one that breaks a property, if there is one.
     pub(crate) fn first(&self) -> &(Violation, String) {
-        self.found.iter().find(|(violation, _)| is_fatal(violation)).unwrap_or(&self.found[0])
+        &self.found[self.first_index()]
+    }
+
+    fn first_index(&self) -> usize {
+        self.found.iter().position(|(violation, _)| is_fatal(violation)).unwrap_or(0)
     }
 
     pub(crate) fn first_text(&self, entry: &Entry) -> String {
-        self.text(entry, std::slice::from_ref(self.first()))
+        self.text(entry, self.first_index()..self.first_index() + 1)
     }
 
-    fn text(&self, entry: &Entry, shown: &[(Violation, String)]) -> String {
-        let mut text = String::from(if shown.iter().any(|(violation, _)| is_fatal(violation)) {
+    fn text(&self, entry: &Entry, shown: Range<usize>) -> String {
+        let mut text = String::from(if shown.clone().any(|k| is_fatal(&self.found[k].0)) {
             "the algorithm is wrong, so no invariant can help; the checker has found a run:\n"
         } else {
             "the checker has found a run that violates the specification:\n"
         });
 
         let printer = Printer::new(self.scheduled.as_ref().unwrap_or(entry), &self.args);
-        text.extend(shown.iter().map(|(run, command)| printer.violation_text(run, command)));
+        text.extend(shown.map(|k| printer.violation_text(&self.diagnoses[k], &self.found[k].1)));
         text
     }
 
     pub(crate) fn json(&self, entry: &Entry) -> Value {
-        self.found
+        self.diagnoses
             .iter()
-            .map(|(violation, reproduce)| {
+            .zip(&self.found)
+            .map(|(violation, (_, reproduce))| {
                 violation_json(self.scheduled.as_ref().unwrap_or(entry), violation, reproduce)
             })
             .collect()

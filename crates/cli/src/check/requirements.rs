@@ -4,16 +4,15 @@
 
 use crate::counterexample::run_json;
 use crate::registry::Entry;
-use heardof_check::{Assessment, Requirement};
-use heardof_check::{Report, Status};
+use heardof_check::{Assessment, Counterexample, Requirement};
 use heardof_core::ir::SpecKind;
-use heardof_core::object::{NEVER_PANICS, ONE_OBJECT};
 use heardof_explorer::report::stopped;
 use serde_json::{Value, json};
 
 /// Adds the fields `requirements`, `bounds`, `cuts`, `exhaustive` and `stopped` to the result of
 /// an algorithm.
 pub(crate) fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assessment<R>) {
+    let run_json = |run: &Counterexample| run_json(entry.machine.algorithm(), run);
     let one = |requirement: &Requirement| {
         let Requirement { name, kind, status, .. } = requirement;
         let reason = requirement.explanation();
@@ -47,16 +46,4 @@ pub(crate) fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assess
             .as_ref()
             .map(|incomplete| json!({ "n": incomplete.n, "reason": stopped(incomplete) }))
     );
-}
-
-/// Leaves out the constraint that the tools have added to an object, and lets a panic violate
-/// `never_panics`, which is true of every state.
-pub(super) fn restate_for_object(assessment: &mut Assessment<Report>) {
-    let panics = assessment.report.violations.iter().any(|it| it.run.stuck.is_some());
-    assessment.requirements.retain(|requirement| requirement.name != ONE_OBJECT);
-    for requirement in &mut assessment.requirements {
-        if panics && requirement.name == NEVER_PANICS {
-            requirement.status = Status::Violated;
-        }
-    }
 }

@@ -6,7 +6,7 @@
 use super::watchdog::Limits;
 use crate::args;
 use crate::brief::Detail;
-use heardof_check::run::search::{DEFAULT_BUDGET, End, Event, can_deepen};
+use heardof_check::run::search::{End, Event};
 use heardof_check::{CheckError, Monitor, Options, Search, Searched};
 use heardof_core::machine::Machine;
 use heardof_explorer::report::{finished_safety_text, finished_text, progress_text, walking_text};
@@ -21,37 +21,11 @@ const DEFAULT_DEADLINE: Duration = Duration::from_secs(120);
 /// search prints only its report.
 const QUIET: Duration = Duration::from_secs(1);
 
-/// Whether these arguments leave the phases to a search.
-pub(crate) fn is_requested(args: &args::Check, machine: &dyn Machine) -> bool {
-    let asks_for_samples = args.time_limit.is_some() || args.seed.is_some();
-    let is_open = args.n.is_none() || asks_for_samples || !args.shallow && can_deepen(machine);
-    args.phases.is_none() && !args.all && is_open
-}
-
-/// How many threads get a budget of their own. The result of a short search stays independent of
-/// the machine.
-pub(crate) fn samplers(time_limit: Option<Duration>, threads: Option<usize>) -> usize {
-    if time_limit > Some(DEFAULT_BUDGET) { super::threads(threads) } else { 1 }
-}
-
-/// The search that these flags select, in `check` and in `explore`.
-pub(crate) fn selected<'a>(
-    time_limit: Option<Duration>,
-    seed: Option<u64>,
-    threads: Option<usize>,
-) -> Search<'a> {
-    // The budget leaves a margin, so that usually the work ends the search and not the clock.
-    Search::new(time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3))
-        .including_loops(time_limit.is_some())
-        .with_seed(seed.unwrap_or(0))
-        .with_samplers(samplers(time_limit, threads))
-}
-
 /// The samples run on the second of two equal machines. The time limit has `begun` earlier.
 pub(crate) fn run(
     name: &str,
     [machine, sampled]: [&dyn Machine; 2],
-    options: &Options,
+    (options, search): (&Options, Search<'_>),
     (args, begun): (&args::Check, Instant),
     bar: &ProgressBar,
 ) -> Result<Searched, CheckError> {
@@ -67,9 +41,7 @@ pub(crate) fn run(
         _ => {}
     };
     let on_progress = |news| bar.set_message(progress_text(name, news));
-    let search =
-        selected(args.time_limit, args.seed, args.threads).sampling_on(sampled).on_event(&on_event);
-    let search = if args.values.is_some() { search.with_fixed_values() } else { search };
+    let search = search.sampling_on(sampled).on_event(&on_event);
     // A size that the user has named is finished, however long that takes.
     let time = args.time_limit.or(args.n.is_none().then_some(DEFAULT_DEADLINE));
     let time = time.map(|limit| limit.saturating_sub(begun.elapsed()));

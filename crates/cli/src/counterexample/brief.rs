@@ -12,12 +12,11 @@
 
 use super::changes::{changes, fields};
 use heardof_check::Counterexample;
-use heardof_check::counterexample::Message;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::visible;
 use heardof_core::typed::{Effects, Typed};
 use heardof_core::{Datum, Pid};
-use heardof_explorer::diagnosis::{Outline, Reason, Step};
+use heardof_explorer::diagnosis::{Message, Outline, Reason, Step};
 
 /// The columns of a line.
 const WIDTH: usize = 100;
@@ -91,15 +90,16 @@ impl Brief<'_> {
                 ..Row::default()
             });
         } else {
-            if run.inputs.is_empty() && run.initially != run.before {
-                rows.extend(self.states("initially", &run.initially));
+            if run.path.inputs.is_empty() && run.start().first != run.start().now {
+                rows.extend(self.states("initially", &run.start().first));
             }
-            rows.extend(
-                self.states(if run.inputs.is_empty() { "before" } else { "start" }, &run.before),
-            );
-            if !run.byzantine.is_empty() {
+            rows.extend(self.states(
+                if run.path.inputs.is_empty() { "before" } else { "start" },
+                &run.start().now,
+            ));
+            if !run.start().byzantine.is_empty() {
                 rows.push(Row {
-                    who: listed(run.byzantine.iter().copied()),
+                    who: listed(run.start().byzantine.iter().copied()),
                     text: Text::of("Byzantine"),
                     ..Row::default()
                 });
@@ -128,10 +128,12 @@ impl Brief<'_> {
             if phase != previous_phase {
                 steps[0].phase.clone_from(&phase);
             }
-            let round = &run.rounds[k];
+            let number = run.path.states[k].round;
             steps[0].round = match end == k + 1 {
-                true if self.has_named_rounds() => format!("{} {}", round.number, round.name),
-                true => round.number.to_string(),
+                true if self.has_named_rounds() => {
+                    format!("{} {}", number, self.a.rounds[number % self.a.rounds.len()].name)
+                }
+                true => number.to_string(),
                 false => self.numbers(k, end),
             };
             rows.extend(steps);
@@ -162,12 +164,13 @@ impl Brief<'_> {
 
     /// `6–8`, for the rounds with the indices `from..to`.
     fn numbers(self, from: usize, to: usize) -> String {
-        format!("{}–{}", self.run.rounds[from].number, self.run.rounds[to - 1].number)
+        format!("{}–{}", self.run.path.states[from].round, self.run.path.states[to - 1].round)
     }
 
     /// `φ2`, `φ2 by p1, good` or `φ2–φ4`, for the rounds with the indices `from..to`.
     fn phases(self, from: usize, to: usize, has_coordinator: bool) -> String {
-        let [first, last] = [from, to - 1].map(|k| self.run.rounds[k].number / self.a.rounds.len());
+        let [first, last] =
+            [from, to - 1].map(|k| self.run.path.states[k].round / self.a.rounds.len());
         let good = if self.run.rounds[from].good { ", good" } else { "" };
         match (first == last, has_coordinator) {
             (true, true) => format!("φ{first} by {}{good}", self.outline.coordinators[from]),
@@ -177,7 +180,7 @@ impl Brief<'_> {
     }
 
     fn correct(self) -> impl Iterator<Item = Pid> {
-        Pid::all(self.run.n).filter(move |p| !self.run.byzantine.contains(p))
+        Pid::all(self.run.n).filter(move |p| !self.run.start().byzantine.contains(p))
     }
 
     /// The states of all correct processes. If they are long, the fields that are equal in all of
@@ -221,6 +224,8 @@ impl Brief<'_> {
 
             let mut fields = Vec::from_iter(step.causes.restarts.then(|| "restarts".into()));
             fields.extend(changes(&before, &visible(&step.after)));
+            let renewed = changes(&visible(&step.unrenewed), &before);
+            fields.extend(renewed.into_iter().map(|change| change + " again"));
             fields.extend(step.causes.halts.then(|| "halts".into()));
             if fields.is_empty() && (step.fills_outbox || !step.is_partial) {
                 fields.push(if step.fills_outbox { "sends" } else { "no change" }.into());
@@ -248,7 +253,7 @@ impl Brief<'_> {
         let texts = |messages: &[Message], prefix: &str| {
             let label = |message: &Message| match (
                 message.is_forged,
-                self.run.byzantine.contains(&message.from),
+                self.run.start().byzantine.contains(&message.from),
             ) {
                 _ if let Some(phase) = message.sent_in => {
                     let unit = if self.has_named_rounds() { "φ" } else { "round " };

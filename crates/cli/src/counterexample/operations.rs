@@ -31,13 +31,13 @@ fn steps<'a>(
     run: &'a Counterexample,
     fatal: Option<&'a Datum>,
 ) -> Option<(Snapshot<'a>, Vec<Step<'a>>)> {
-    let first = Snapshot::of(run.before.first()?)?;
+    let first = Snapshot::of(run.start().now.first()?)?;
     let mut steps = vec![];
     let mut last = first;
-    let rounds = run.rounds.iter().map(|round| {
+    let rounds = run.path.acts.iter().zip(&run.path.states[1..]).map(|(acts, after)| {
         (
-            round.requests.first().and_then(Option::as_ref),
-            round.after.first().and_then(Snapshot::of),
+            acts.first().and_then(|act| act.request.as_ref()),
+            after.now.first().and_then(Snapshot::of),
         )
     });
     for (request, after) in rounds.chain(run.stuck.as_ref().map(|_| (fatal, None))) {
@@ -60,7 +60,7 @@ fn steps<'a>(
 pub(super) fn text(run: &Counterexample, fatal: Option<&Datum>) -> String {
     let Some((first, steps)) = steps(run, fatal) else { return String::new() };
     let shown = |time: Option<u64>| time.map(|time| time.to_string()).unwrap_or_default();
-    let start = if run.inputs.is_empty() { "before" } else { "start" };
+    let start = if run.path.inputs.is_empty() { "before" } else { "start" };
 
     let mut rows = vec![
         ["time", "operation", "answer", "object"].map(String::from),

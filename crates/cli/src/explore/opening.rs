@@ -4,7 +4,6 @@
 //! Example: `--check -n 3 --phases 5` runs the same check as `heardof check`, and opens its
 //! violation at the last round.
 
-use crate::check::search::selected;
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::check::{no_parameters, parameters, threads};
 use crate::deadline::Deadline;
@@ -12,17 +11,14 @@ use crate::registry::Entry;
 use crate::replay::{self, Judging};
 use crate::show::{program, spinner};
 use crate::{Failure, args, scenario};
-use heardof_check::coordinators::scheduled_machine;
 use heardof_check::scope::describe;
-use heardof_check::{
-    CheckError, Monitor, Options, Progress, Values, ViolationKind, assess, search,
-};
+use heardof_check::{CheckError, Monitor, Options, Progress, Values};
 use heardof_core::Machine;
-use heardof_explorer::report::{caveat, first_to_open};
+use heardof_explorer::checking::{Checked, Plan, first_to_open};
+use heardof_explorer::report::caveat;
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::recordings::Recorded;
 use heardof_explorer::scenario::run::Run;
-use heardof_explorer::scenario::shrink::without_needless_faults;
 use heardof_explorer::scenario::start::suggested;
 use heardof_explorer::scenario::{Choices, MAX_PROCESSES, MAX_ROUNDS, Subject, import};
 use heardof_prove::condition::ConditionKind;
@@ -158,34 +154,37 @@ impl Opening<'_> {
         let Opening { entry, model, args, progress, .. } = *self;
         let options = Options {
             n: args.n.map(|n| n..=n),
-            values: Values::Fixed(args.values),
             phases: args.phases,
             parameters: parameters(model.plain(), &args.parameters)?,
             threads: threads(args.threads),
             ..Options::default()
         };
+        let values = args.values.map(Values::Fixed);
+        let plan = Plan {
+            options,
+            values,
+            time_limit: args.time_limit,
+            seed: args.seed,
+            ..Plan::default()
+        };
+
         let on_progress = |Progress { n, done, total }| {
             progress(format!("n = {n}, {done} of {total} initial configurations"))
         };
         let time = args.time_limit.unwrap_or(CHECK_TIME);
         let deadline = Deadline::after(time);
         let limits = Limits { time: Some(time), memory: default_memory_limit() };
-        let assessment = limits.enforce(|interrupt| {
+        let checked = limits.enforce(|interrupt| {
             let monitor = Monitor::default().on_progress(&on_progress).interrupted_by(interrupt);
-            let budget = selected(args.time_limit, args.seed, args.threads);
-            match args.phases {
-                Some(_) => assess(self.machine, &options, monitor),
-                None => search(self.machine, &options, budget, monitor)
-                    .map(|searched| searched.assessment),
-            }
+            plan.run((model, args.late), monitor, &|_| {}, &|| !deadline.has_passed())
         });
-        let assessment = assessment.map_err(|error| match error {
+        let Checked { assessment, diagnoses, .. } = checked.map_err(|error| match error {
             CheckError::NoParameters { n } => no_parameters(entry, n, &args.parameters),
             other => Failure::usage(format!("{}: {other}", entry.name)),
         })?;
         let violations = &assessment.report.violations;
-        let wanted = violations.iter().filter(|found| self.is_wanted(&found.property));
-        let Some(found) = first_to_open(wanted) else {
+        let wanted = diagnoses.iter().filter(|found| self.is_wanted(&found.violation.property));
+        let Some(found) = first_to_open(wanted).map(|found| &found.violation) else {
             let names: Vec<String> = violations
                 .iter()
                 .map(|found| format!("{} `{}`", found.kind, found.property))
@@ -203,14 +202,8 @@ impl Opening<'_> {
             )));
         };
 
-        let scheduled = scheduled_machine(self.machine).ok().flatten();
-        let explored = scheduled.as_ref().map_or(self.machine, |scheduled| scheduled);
-        let found = &without_needless_faults(explored, found, &|| !deadline.has_passed());
-        let mut run = import::counterexample(model, self.subject, &found.run, args.late)
-            .map_err(Failure::usage)?;
-        if found.kind == ViolationKind::Liveness {
-            run.expect_liveness(model, found);
-        }
+        let run =
+            import::violation(model, self.subject, found, args.late).map_err(Failure::usage)?;
         Ok(self.counterexample(run, format!("A counterexample of `check`: {}.", found.explanation)))
     }
 

@@ -1,21 +1,25 @@
 //! Why a claim is false: the values of its quantifiers, and the comparisons that fail.
 //!
 //! The formula is followed from the top into the parts that decide its value. The evaluator computes
-//! every value, so this module has no semantics of its own.
+//! every value, so this module has no semantics of its own. Each fact is an expression of the explorer,
+//! and is evaluated as such before it is printed.
 //!
 //! ```text
-//! i = p0, j = p2, common = 2
-//! `p0.log[..common] == p2.log[..common]` is false: [0, 2] and [0, 1] differ at index 1: 2 and 1
+//! i = p0, j = p2
+//! `p0.log[..2] == p2.log[..2]` is false: [0, 2] and [0, 1] differ at index 1: 2 and 1
 //! ```
 
+mod code;
 mod difference;
+mod fact;
 mod scope;
 mod source;
 mod walk;
 
-use super::trace::Trace;
-use heardof_check::Violation;
+use crate::expression::Systems;
+use fact::Judge;
 use heardof_core::Pid;
+use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Interpreted, Machine, Subject};
 use scope::Scope;
 use serde_json::{Value, json};
@@ -30,18 +34,23 @@ type Reads = BTreeSet<(Pid, &'static str)>;
 
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Reason {
-    /// The variables of the quantifiers, and those that a fact names: `i = p0`.
+    /// The variables of the source that the facts stand for: `i = p0`.
     values: Vec<String>,
     /// Together they make the claim false.
     facts: Vec<String>,
     /// What the values and the facts are computed from.
     pub(super) reads: Reads,
-    pub(super) is_of_step: bool,
 }
 
 impl Reason {
-    /// `None` unless the function `spec` has a text, and is false of this state or step.
-    pub fn new(machine: &dyn Machine, spec: usize, subject: Subject<'_>) -> Option<Reason> {
+    /// `None` unless the function `spec` has a text, and is false of this state or step. `machine`
+    /// is what the tools run for the `written` algorithm.
+    pub fn new(
+        written: &Algorithm,
+        machine: &dyn Machine,
+        spec: usize,
+        subject: Subject<'_>,
+    ) -> Option<Reason> {
         // The history of the clients explains `linearizable`.
         if machine.algorithm().linearizable() == Some(spec) {
             return None;
@@ -51,24 +60,24 @@ impl Reason {
         let program = text.program().ok()?;
         let function = &program.typed().specs[spec].function;
         let scope = Scope::new(program, &function.params, subject)?;
+        let found = walk::why_false(scope, function.body.as_ref().ok()?)?;
 
-        let mut reason = walk::why_false(scope, function.body.as_ref().ok()?)?;
-        reason.is_of_step = matches!(subject, Subject::Step(..));
+        let systems = match subject {
+            Subject::Step(old, now) => Systems { old: Some(old), now, sets: None },
+            Subject::State(now) => Systems { old: None, now, sets: None },
+            _ => return None,
+        };
+        let unexplained =
+            if found.facts.is_empty() { found.reads.clone() } else { found.unprinted };
+        let facts = Judge { written, machine, systems }.confirmed(found.facts, unexplained);
+
+        let facts = facts.iter().map(ToString::to_string).collect();
+        let mut reason = Reason { values: found.values, facts, reads: found.reads };
         for (items, most) in [(&mut reason.values, MAX_VALUES), (&mut reason.facts, MAX_FACTS)] {
             let rest = items.drain(most.min(items.len())..).count();
             items.extend((rest > 0).then(|| format!("and {rest} more")));
         }
         Some(reason)
-    }
-
-    /// The same for the end of a violation, whose run is one of `machine`.
-    pub fn of_violation(machine: &dyn Machine, violation: &Violation) -> Option<Reason> {
-        let specs = &machine.algorithm().specs;
-        let spec = specs.iter().position(|spec| spec.name == violation.property)?;
-        violation.run.before.first()?;
-
-        let trace = Trace::of(machine, &violation.run).ok()?;
-        Reason::new(machine, spec, trace.last(specs[spec].speaks)?)
     }
 
     /// The values on one line, and a line for each fact. Code stands between backticks.

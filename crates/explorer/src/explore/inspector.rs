@@ -6,7 +6,7 @@
 use super::action::FocusEdit;
 use super::address::{Focus, MAX_EXPRESSIONS};
 use super::coverage::Coverage;
-use super::expression::{Expression, ExpressionError};
+use crate::expression::{Expression, ExpressionError};
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
 use heardof_core::ir::schedule;
@@ -69,7 +69,7 @@ impl Inspector {
         self.target = target;
 
         for text in &self.focus.expressions {
-            let compile = || Expression::compile(model, scenario, text);
+            let compile = || Expression::compile(model.algorithm(), run.machine(model), scenario.setup.n, text);
             self.compiled.entry(text.clone()).or_insert_with(compile);
         }
     }

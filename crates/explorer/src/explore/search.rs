@@ -2,17 +2,21 @@
 //!
 //! Half of the time goes to exhaustive searches of ever more phases, and the rest to random walks.
 //! Example: from the start of Raft, it may cover three phases completely, and walk through
-//! twenty-four. From the setup, the search of `check` follows, which also varies the inputs.
+//! twenty-four. From the setup, the search of `check` follows, which also varies the inputs, the parameters
+//! and the roles.
 
 use super::host::Host;
-use crate::report;
+use crate::checking::{Plan, first_to_open};
+use crate::scenario::model::Model;
 use heardof_check::run::onward::{Method, search_from};
-use heardof_check::scope::{counted, describe};
-use heardof_check::{CheckError, Monitor, Options, Search, Values, Violation};
+use heardof_check::scope::counted;
+use heardof_check::{CheckError, Monitor, Options, Values, Violation};
 use heardof_core::ir::schedule;
 use heardof_core::system::SystemData;
-use heardof_core::{Datum, Machine};
+use heardof_core::{Datum, Machine, Sort};
 use std::time::Duration;
+
+const DEFAULT_VALUES: usize = 2;
 
 /// The most phases of an exhaustive search.
 const MAX_PHASES: usize = 64;
@@ -20,10 +24,26 @@ const MAX_PHASES: usize = 64;
 /// The lengths of the random walks, in phases. Each gets the same time.
 const WALK_PHASES: [usize; 4] = [3, 6, 12, 24];
 
-#[derive(Clone, Copy)]
-pub struct Bounds {
-    pub values: usize,
+/// What the command line has said about new runs and searches.
+#[derive(Clone)]
+pub struct Settings {
+    pub n: Option<usize>,
+    pub parameters: Vec<(String, Datum)>,
+    pub values: Option<usize>,
+    /// For one search.
     pub time: Duration,
+}
+
+impl Default for Settings {
+    fn default() -> Settings {
+        Settings { n: None, parameters: vec![], values: None, time: Duration::from_secs(10) }
+    }
+}
+
+impl Settings {
+    pub(crate) fn values(&self) -> usize {
+        self.values.unwrap_or(DEFAULT_VALUES)
+    }
 }
 
 pub(crate) enum Found {
@@ -36,10 +56,10 @@ pub(crate) enum Found {
 pub(crate) fn search(
     machine: &dyn Machine,
     (earlier, state): (&[Vec<heardof_core::history::Calls>], &SystemData),
-    bounds: Bounds,
+    settings: &Settings,
     host: &dyn Host,
 ) -> Result<Found, CheckError> {
-    let options = Options { values: Values::Fixed(bounds.values), ..Options::default() };
+    let options = Options { values: Values::Fixed(settings.values()), ..Options::default() };
     // The result is `None` if the time or the memory ran out.
     let attempt = |how: (Method, usize), time: Duration| {
         let mut outcome = Ok(None);
@@ -59,12 +79,12 @@ pub(crate) fn search(
     let within = format!(
         "The inputs and the faulty members stay those of this run; requests and forged messages \
          take {}.",
-        counted(bounds.values, "value")
+        counted(settings.values(), "value")
     );
     for phases in 1..=MAX_PHASES {
         let onward = match attempt(
             (Method::Exhaustive, phases),
-            (bounds.time / 2).saturating_sub(host.now() - start),
+            (settings.time / 2).saturating_sub(host.now() - start),
         ) {
             Ok(Some(onward)) => onward,
             Ok(None) | Err(CheckError::TooLarge { .. }) => break,
@@ -81,7 +101,7 @@ pub(crate) fn search(
         }
     }
     for phases in WALK_PHASES.into_iter().filter(|phases| *phases > covered) {
-        match attempt((Method::Walks, phases), bounds.time / 2 / WALK_PHASES.len() as u32) {
+        match attempt((Method::Walks, phases), settings.time / 2 / WALK_PHASES.len() as u32) {
             Ok(onward)
                 if let Some(violation) =
                     onward.as_ref().and_then(|onward| onward.violation.clone()) =>
@@ -107,49 +127,48 @@ pub(crate) fn search(
     Ok(Found::Nothing(format!("No violation was found. {exhaustive}{walks}. {within}")))
 }
 
-/// Searches the runs with the size and the parameters of `first`, from any inputs, faulty members
-/// and coordinators.
+/// Runs `check` for the size of `first`. Of its parameters it keeps those that the command line has
+/// fixed, and those whose values cannot be enumerated.
 pub(crate) fn search_setups(
-    machine: &dyn Machine,
+    (model, max_late): (&Model<'_>, Option<u8>),
     first: &SystemData,
-    bounds: Bounds,
+    settings: &Settings,
     host: &dyn Host,
 ) -> Result<Found, CheckError> {
     let n = first.now.len();
-    let parameters = match schedule::given(&first.parameters) {
-        Datum::Struct(_, names, values) => {
-            names.iter().map(ToString::to_string).zip(values.iter().cloned()).collect()
-        }
-        _ => vec![],
+    let kept = |(name, sort): (&str, &Sort)| {
+        let value = schedule::given(&first.parameters).field(name)?;
+        let parameter = (name.to_string(), value.clone());
+        let is_enumerated = sort.has_roles() || !sort.has_text_or_map();
+        (!is_enumerated || settings.parameters.contains(&parameter)).then_some(parameter)
     };
-    let options = Options {
-        n: Some(n..=n),
-        values: Values::Fixed(bounds.values),
-        parameters,
-        liveness: false,
-        hurry: true,
-        ..Options::default()
-    };
+    let parameters = Vec::from_iter(model.parameters().into_iter().filter_map(kept));
+    let fixed = String::from_iter(parameters.iter().map(|(name, it)| format!(", {name} = {it}")));
 
+    let plan = Plan {
+        options: Options { n: Some(n..=n), parameters, ..Plan::default().options },
+        values: settings.values.map(Values::Fixed),
+        time_limit: Some(settings.time),
+        ..Plan::default()
+    };
     let mut outcome = None;
-    host.run_limited(bounds.time, &mut |interrupt| {
+    host.run_limited(settings.time, &mut |interrupt| {
         let monitor = Monitor::default().interrupted_by(interrupt);
-        outcome = Some(heardof_check::search(machine, &options, Search::new(bounds.time), monitor));
+        let has_time = || interrupt.raised().is_none();
+        outcome = Some(plan.run((model, max_late), monitor, &|_| {}, &has_time));
     });
-    let scope = match outcome.expect("the host calls the work") {
-        Ok(searched) => {
-            if let Some(found) = report::first_to_open(searched.assessment.report.violations.iter())
-            {
-                return Ok(Found::Violation(Box::new(found.clone())));
-            }
-            describe(&searched.assessment.scope)
+
+    let covered = match outcome.expect("the host calls the work") {
+        Ok(checked) => match first_to_open(checked.diagnoses.iter()) {
+            Some(found) => return Ok(Found::Violation(Box::new(found.violation.clone()))),
+            None => format!("`check` says: {}", checked.summary()),
+        },
+        Err(CheckError::TooLarge { .. }) => {
+            "No phase was searched completely for all inputs".into()
         }
-        Err(CheckError::TooLarge { .. }) => None,
         Err(error) => return Err(error),
     };
-
-    let covered = scope.map_or("No phase was searched completely for all inputs".into(), |scope| {
-        format!("Checked for {scope}")
-    });
-    Ok(Found::Nothing(format!("No violation was found, from this setup or another. {covered}.")))
+    Ok(Found::Nothing(format!(
+        "No violation was found, from this setup or another with n = {n}{fixed}. {covered}."
+    )))
 }

@@ -8,7 +8,7 @@ use super::action::{Action, File, Reply, Request, SetupEdit};
 use super::address::{Address, Focus};
 use super::host::Host;
 use super::inspector::Inspector;
-use super::search::{Bounds, Found, search, search_setups};
+use super::search::{Found, Settings, search, search_setups};
 use super::view::{self, Notice};
 use super::{address, crash, edit};
 use crate::scenario::findings::Kind;
@@ -34,7 +34,7 @@ pub struct Session<'a> {
     version: usize,
     /// The diagnostics of the source, if it has errors.
     errors: Option<String>,
-    bounds: Bounds,
+    settings: Settings,
     /// The URL of the run that the command has opened, and what is said about that run.
     opening: (String, Vec<String>),
     /// `None` after the source has changed.
@@ -86,7 +86,7 @@ impl<'a> Session<'a> {
         run: Run,
         remarks: Vec<String>,
         host: &'a mut dyn Host,
-        bounds: Bounds,
+        settings: Settings,
     ) -> Session<'a> {
         let subject = run.scenario().subject.clone();
         let current = Current::new(&model, run);
@@ -98,7 +98,7 @@ impl<'a> Session<'a> {
             host,
             version: 0,
             errors: None,
-            bounds,
+            settings,
             opening: (url, remarks),
             current: Some(current),
         };
@@ -259,7 +259,9 @@ impl<'a> Session<'a> {
             left.as_ref().and(self.current.as_ref()).map(|current| current.encoded.clone());
         match (action, &mut self.current) {
             (Action::New, _) => {
-                let setup = suggested(&self.model, None, &[])
+                // After an edit of the source, the command line may no longer fit.
+                let setup = suggested(&self.model, self.settings.n, &self.settings.parameters)
+                    .or_else(|| suggested(&self.model, None, &[]))
                     .ok_or("no admissible parameters were found for a small system")?;
                 self.replace(Scenario {
                     subject: self.subject.clone(),
@@ -279,7 +281,7 @@ impl<'a> Session<'a> {
             }
             (Action::Focus(change), Some(_)) => self.inspector.edit(change)?,
             (_, Some(current)) => {
-                Turn { model: &self.model, current, at, host: self.host, bounds: self.bounds }
+                Turn { model: &self.model, current, at, host: self.host, settings: &self.settings }
                     .act(action, reply, notices)?
             }
             (_, None) => return Err("no run is open".into()),
@@ -309,7 +311,7 @@ struct Turn<'a> {
     current: &'a mut Current,
     at: &'a mut usize,
     host: &'a dyn Host,
-    bounds: Bounds,
+    settings: &'a Settings,
 }
 
 impl Turn<'_> {
@@ -418,18 +420,18 @@ impl Turn<'_> {
 
         // At the setup, the user's own inputs get the first half of the time.
         let varies_setup = at == 0 && run.scenario().setup.origin.is_none();
-        let time = if varies_setup { self.bounds.time / 2 } else { self.bounds.time };
-        let bounds = Bounds { time, ..self.bounds };
+        let time = if varies_setup { self.settings.time / 2 } else { self.settings.time };
+        let settings = &Settings { time, ..self.settings.clone() };
         let is_whole = run.frames()[0].state.now == run.frames()[0].state.first;
         let clients = model.clients.as_ref().filter(|_| is_whole);
         let points = || Vec::from_iter(run.frames()[..=at].iter().map(|frame| frame.point()));
         let earlier = clients.and_then(|it| it.calls(run.machine(model), &points()));
         let earlier = earlier.unwrap_or_default();
         let violation =
-            match search(run.machine(model), (&earlier, &frame.state), bounds, self.host)
+            match search(run.machine(model), (&earlier, &frame.state), settings, self.host)
                 .map_err(|error| format!("the search failed: {error}"))?
             {
-                Found::Nothing(_) if varies_setup => return self.search_setups(bounds),
+                Found::Nothing(_) if varies_setup => return self.search_setups(settings),
                 Found::Nothing(covered) => return Ok(covered + schedule + &late_bound(run)),
                 Found::Violation(violation) => violation,
             };
@@ -455,26 +457,27 @@ impl Turn<'_> {
     }
 
     /// Replaces the whole run by one from another setup to a violation. Returns what happened.
-    fn search_setups(&mut self, bounds: Bounds) -> Result<String, String> {
+    fn search_setups(&mut self, settings: &Settings) -> Result<String, String> {
         let run = &self.current.run;
         let max_late = run.scenario().late.bound;
-        let machine = self.model.extended(max_late).map_err(ToString::to_string)?;
-        let found = search_setups(machine, &run.frames()[0].state, bounds, self.host);
+        let first = &run.frames()[0].state;
+        let found = search_setups((self.model, max_late), first, settings, self.host);
         let violation = match found.map_err(|error| format!("the search failed: {error}"))? {
             Found::Nothing(covered) => return Ok(covered + &late_bound(run)),
             Found::Violation(violation) => violation,
         };
 
         let subject = &run.scenario().subject;
-        let run = import::counterexample(self.model, subject, &violation.run, max_late)?;
+        let run = import::violation(self.model, subject, &violation, max_late)?;
         let setup = &run.scenario().setup;
+        let parameters = setup.parameters.iter().map(|(name, it)| format!(", {name} = {it}"));
         let correct = setup.inputs.iter().filter(|(p, _)| !setup.faulty.contains(p));
         let inputs = correct.map(|(p, input)| format!(", input {p} = {input}"));
         let faulty = setup.faulty.iter().map(|p| format!(", {p} is faulty"));
         let mut remark = format!(
             "The checker has chosen a setup (n = {}{}) and {}: {}.",
             setup.n,
-            inputs.chain(faulty).collect::<String>(),
+            parameters.chain(inputs).chain(faulty).collect::<String>(),
             counted(run.scenario().rounds.len(), "round"),
             violation.explanation
         );
@@ -499,7 +502,7 @@ impl Turn<'_> {
         for message in sent.chain(forgeable(
             run.machine(self.model),
             before,
-            Values::Fixed(self.bounds.values),
+            Values::Fixed(self.settings.values()),
         )) {
             all.extend((all.len() < MAX_SUGGESTIONS && !all.contains(&message)).then_some(message));
         }

@@ -319,10 +319,10 @@ fn diagram(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
     let shown = before..frames.min(before + DIAGRAM_ROUNDS + 1);
     let first = run.scenario().setup.first_round();
 
-    let picture = drawn(model, run, report, shown.clone());
+    let picture = drawn(model, run, report, shown);
     let sequence = Sequence {
         run: &picture,
-        outboxes: &outboxes_of(model, run, shown),
+        outboxes: &outboxes_of(model, run),
         first: (before > 0).then_some(first + before),
     };
     let html = sequence.html();

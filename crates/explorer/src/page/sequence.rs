@@ -52,6 +52,7 @@ impl Sequence<'_> {
                 false => cards.start_lines(p),
             };
             out += &self.row("", "start", "", &lines);
+            out += &self.marks(run.rounds.first().map_or(0, |round| round.number));
         }
 
         let mut next = run.rounds.first().map_or(0, |round| round.number);

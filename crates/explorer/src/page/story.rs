@@ -169,6 +169,13 @@ pub struct Mark {
     pub says: String,
 }
 
+impl Mark {
+    /// The rounds from `first` on repeat for ever.
+    pub(crate) fn of_loop(first: usize) -> Mark {
+        Mark { after: first, process: None, says: "↻ the following rounds repeat for ever".into() }
+    }
+}
+
 impl Run {
     /// Shows the role of each process as the last field of its states, if `parameters` have roles.
     pub(crate) fn with_roles(mut self, parameters: &Datum) -> Run {

@@ -10,6 +10,7 @@ use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::{Choices, Extension, is_hidden, visible};
 use heardof_core::machine::{Compiled, Machine, Stuck};
 use heardof_core::round::{self, Act, Outboxes};
+use heardof_core::system::SystemData;
 use heardof_core::trace::{self, Forgeries, Trace};
 use heardof_core::typed::Effects;
 use heardof_core::{Pid, Set, Sort};
@@ -42,25 +43,28 @@ pub(super) struct Given {
 /// The run that shows a violation.
 pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, Stuck> {
     let found = &violation.run;
+    let SystemData { now, parameters, byzantine, .. } = found.start();
     let states = Pid::all(found.n)
-        .zip(&found.before)
-        .map(|(p, state)| (!found.byzantine.contains(&p)).then(|| state.clone()));
-    let mut teller = Teller::new(machine, found.n, &found.parameters, states.collect());
+        .zip(now)
+        .map(|(p, state)| (!byzantine.contains(&p)).then(|| state.clone()));
+    let mut teller = Teller::new(machine, found.n, parameters, states.collect());
     for (p, process) in teller.run.processes.iter_mut().enumerate() {
-        process.byzantine = found.byzantine.contains(&Pid::new(p));
+        process.byzantine = byzantine.contains(&Pid::new(p));
     }
-    for round in &found.rounds {
-        let one = |(p, act): (Pid, Act)| Given {
-            part: if found.byzantine.contains(&p) { Part::Away } else { Part::Acts },
-            act,
-            has_tossed: round.coins[p.index()].is_some(),
+    for (k, (labels, acts)) in found.rounds.iter().zip(&found.path.acts).enumerate() {
+        let one = |(p, act): (Pid, &Act)| Given {
+            part: if byzantine.contains(&p) { Part::Away } else { Part::Acts },
+            act: act.clone(),
+            has_tossed: labels.tossed.contains(&p),
             ..Given::default()
         };
-        teller
-            .round(round.number, &Vec::from_iter(Pid::all(found.n).zip(round.acts()).map(one)))?;
-        teller.run.rounds.last_mut().expect("it was just added").good = round.good;
+        let given = Vec::from_iter(Pid::all(found.n).zip(acts).map(one));
+        teller.round(found.path.states[k].round, &given)?;
+        teller.run.rounds.last_mut().expect("it was just added").good = labels.good;
     }
-    let after = found.rounds.last().map_or(0, |round| round.number + 1);
+
+    let after = if found.rounds.is_empty() { 0 } else { found.end().round };
+    teller.run.marks.extend(violation.loop_start.map(Mark::of_loop));
     teller.run.marks.push(match &found.stuck {
         Some((p, why)) => Mark {
             after,

@@ -1,11 +1,12 @@
 //! The last line of a check: the verdict with the bounds that it covers.
 //!
-//! Example: `holds, checked for n = 1..4 with 2 values: exhaustive for 2 phases`.
+//! Example: `holds, checked for n = 1..4 with 2 values: exhaustive for all rounds`. A search that its
+//! budget has ended says `no violation found` instead.
 
 use crate::Verdict;
 use crate::page::grouped;
 use heardof_check::cuts::Cuts;
-use heardof_check::run::search::Origin;
+use heardof_check::run::search::{End, Origin};
 use heardof_check::scope::{Scope, all_sizes, counted, depths};
 use heardof_check::{Assessment, InductionReport, Report, Searched};
 
@@ -30,9 +31,21 @@ pub fn short_summary(
 ) -> String {
     let checked = match assessment.scope.as_slice() {
         [] => checked(verdict, assessment),
-        scopes => format!("checked for n = {} and {}", all_sizes(scopes), depths(scopes)),
+        scopes => {
+            let word = if is_cut_off(searched) && verdict == Verdict::Holds {
+                "complete"
+            } else {
+                "checked"
+            };
+            format!("{word} for n = {} and {}", all_sizes(scopes), depths(scopes))
+        }
     };
     verdict_line(verdict, assessment, searched, &checked)
+}
+
+/// Whether a search has ended although longer runs have new states.
+fn is_cut_off(searched: Option<&Searched>) -> bool {
+    searched.is_some_and(|searched| matches!(searched.end, End::Budget | End::Limit(_)))
 }
 
 fn verdict_line(
@@ -42,6 +55,7 @@ fn verdict_line(
     checked: &str,
 ) -> String {
     let said = match verdict {
+        Verdict::Holds if is_cut_off(searched) => "no violation found",
         Verdict::Holds => "holds",
         Verdict::Violated => "VIOLATED",
         Verdict::Undecided => "UNDECIDED",

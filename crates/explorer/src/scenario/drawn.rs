@@ -12,45 +12,12 @@ use crate::diagnosis::outboxes;
 use crate::page::story::{self, End, Field, Late, Mark, Message, Process, State, Step};
 use crate::page::tell::texts;
 use crate::page::terse;
-use heardof_check::Counterexample;
 use heardof_core::Pid;
 use std::ops::Range;
 
-/// The fields that only hold messages in the rounds between these frames.
-pub fn outboxes_of(model: &Model<'_>, run: &Run, frames: Range<usize>) -> Vec<&'static str> {
-    let Some((first, later)) = run.frames()[frames].split_first() else { return vec![] };
-    let n = first.state.now.len();
-
-    let taken = |frame: &Frame| {
-        let round = frame.round.as_ref().filter(|round| !round.is_stuck)?;
-        let forged = |to: Pid| {
-            let heard = round.mailboxes[to.index()].iter();
-            let forged = heard.filter(|(from, _)| round.is_forged(*from, to));
-            forged.map(|(from, message)| (from, message.clone())).collect()
-        };
-        Some(heardof_check::Round {
-            number: round.sets.round,
-            name: String::new(),
-            heard: round.sets.heard.clone(),
-            forged: Pid::all(n).map(forged).collect(),
-            coins: round.sets.coins.iter().copied().map(Some).collect(),
-            requests: round.requests.clone(),
-            ties: round.scripts.clone(),
-            good: false,
-            after: frame.state.now.clone(),
-        })
-    };
-    let part = Counterexample {
-        n,
-        parameters: first.state.parameters.clone(),
-        inputs: vec![],
-        initially: first.state.first.clone(),
-        before: first.state.now.clone(),
-        rounds: later.iter().map_while(taken).collect(),
-        byzantine: first.state.byzantine.clone(),
-        stuck: None,
-    };
-    outboxes(run.machine(model), &part)
+/// The fields that only hold messages in this run.
+pub fn outboxes_of(model: &Model<'_>, run: &Run) -> Vec<&'static str> {
+    outboxes(run.machine(model), run.frames().iter().map(|frame| &frame.state))
 }
 
 /// The rounds that lead to these frames.

@@ -13,7 +13,7 @@ use super::{
     Scenario, Sent, Setup, Subject, Transition,
 };
 use heardof_check::run::onward::forgeable;
-use heardof_check::{Counterexample, Values};
+use heardof_check::{Counterexample, Values, Violation, ViolationKind};
 use heardof_core::ir::adversary::{self, Extension, is_hidden, visible};
 use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::round::Act;
@@ -192,17 +192,17 @@ pub(crate) fn extend(
     run: &mut Run,
     found: &Counterexample,
 ) -> Result<(), ConversionError> {
-    for round in &found.rounds {
-        let given = unpacked(model, round.number, round.acts());
+    for (acts, [before, after]) in found.path.acts.iter().zip(found.path.states.array_windows()) {
+        let given = unpacked(model, before.round, acts.clone());
         let choices = choices(model, run, &given);
         append(model, run, choices.map(|(choices, _)| choices))?;
         let now = &run.frames().last().expect("a round was appended").state.now;
         if let Some(p) = Pid::all(found.n)
-            .find(|p| !found.byzantine.contains(p) && now[p.index()] != round.after[p.index()])
+            .find(|p| !before.byzantine.contains(p) && now[p.index()] != after.now[p.index()])
         {
             return Err(ConversionError(format!(
                 "in round {}, {p} has another state than in the checker; this is a defect",
-                round.number
+                before.round
             )));
         }
     }
@@ -350,20 +350,13 @@ pub fn counterexample(
     found: &Counterexample,
     max_late: Option<u8>,
 ) -> Result<Run, ConversionError> {
-    let (parameters, inputs) =
-        (parameter_texts(&found.parameters), input_texts(found.inputs.iter().cloned()));
-    let mut setup = Setup {
-        n: found.n,
-        parameters,
-        inputs,
-        faulty: found.byzantine.iter().copied().collect(),
-        ..Setup::default()
-    };
+    let start = found.start();
+    let mut setup = Setup { n: found.n, ..starting(start, &found.path.inputs) };
     let machine = model.machine(&setup, max_late);
     if schedule::is_scheduled(machine.algorithm()) {
         let phases = 0..=found.rounds.len() / machine.algorithm().rounds.len();
         let coordinator = |phase| {
-            Some((phase, machine.coordinator(Phase::new(phase), found.n, &found.parameters).ok()?))
+            Some((phase, machine.coordinator(Phase::new(phase), found.n, &start.parameters).ok()?))
         };
         setup.coordinators = phases.filter_map(coordinator).collect();
     }
@@ -371,6 +364,20 @@ pub fn counterexample(
     let late = LateSetup { bound: max_late, ..LateSetup::default() };
     let mut run = begin_with_late(model, subject, setup, late)?;
     extend(model, &mut run, found)?;
+    Ok(run)
+}
+
+/// The same for a violation. One of liveness expects its claim at the end, and repeats its loop.
+pub fn violation(
+    model: &Model<'_>,
+    subject: &Subject,
+    found: &Violation,
+    max_late: Option<u8>,
+) -> Result<Run, ConversionError> {
+    let mut run = counterexample(model, subject, &found.run, max_late)?;
+    if found.kind == ViolationKind::Liveness {
+        run.expect_liveness(model, found);
+    }
     Ok(run)
 }
 

@@ -81,7 +81,7 @@ impl Run {
     }
 
     /// Makes the run of a violation of liveness expect that claim at its end, and repeat its loop.
-    pub fn expect_liveness(&mut self, model: &Model<'_>, violation: &heardof_check::Violation) {
+    pub(super) fn expect_liveness(&mut self, model: &Model<'_>, violation: &heardof_check::Violation) {
         let mut scenario = self.scenario.clone();
         let last = scenario.rounds.last_mut();
         let expected = last.map_or(&mut scenario.setup.expected, |last| &mut last.expected);
@@ -270,7 +270,7 @@ impl Run {
             (Speaks::Step, [.., old, new]) => machine::Subject::Step(&old.state, &new.state),
             _ => return None,
         };
-        Reason::new(machine, spec, subject)
+        Reason::new(model.algorithm(), machine, spec, subject)
     }
 
     /// A finding with its place.

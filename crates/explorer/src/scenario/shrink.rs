@@ -7,12 +7,12 @@
 //! statement, the server chooses the same client as before, and the same row is skipped.
 
 use super::findings::{Finding, Kind, Point, Reached};
-use crate::diagnosis::trace::{Trace, round_on};
+use crate::diagnosis::notes::is_linearizable;
 use heardof_check::{Counterexample, Violation, ViolationKind};
-use heardof_core::history::{Calls, History, Object};
+use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::adversary::{Choices, Extension, overwritten, visible};
 use heardof_core::machine::Machine;
-use heardof_core::round::{self, Outcome};
+use heardof_core::round::{self, Act, Outcome, Round};
 use heardof_core::{Datum, Pid};
 
 /// The most steps of single processes that are executed for one violation.
@@ -23,7 +23,7 @@ const MAX_OUTCOMES: usize = 64;
 
 /// A violation of the same claim in as many rounds, from which no single fault or request can be
 /// removed. It gives up after much work, or unless it `has_time`. `machine` is that of the run.
-pub fn without_needless_faults(
+pub(crate) fn without_needless_faults(
     machine: &dyn Machine,
     violation: &Violation,
     has_time: &dyn Fn() -> bool,
@@ -94,7 +94,6 @@ struct Shrinker<'a> {
     machine: &'a dyn Machine,
     goal: Goal,
     best: Counterexample,
-    trace: Trace,
     steps: usize,
 }
 
@@ -103,7 +102,7 @@ impl<'a> Shrinker<'a> {
     fn new(machine: &'a dyn Machine, violation: &Violation) -> Option<Shrinker<'a>> {
         let run = &violation.run;
         let algorithm = machine.algorithm();
-        if run.inputs.is_empty() || run.rounds.is_empty() {
+        if run.path.inputs.is_empty() || run.rounds.is_empty() {
             return None;
         }
 
@@ -121,9 +120,8 @@ impl<'a> Shrinker<'a> {
             }
         };
 
-        let trace = Trace::of(machine, run).ok()?;
-        let shrinker = Shrinker { machine, goal, best: run.clone(), trace, steps: 0 };
-        shrinker.meets_goal(run, &shrinker.trace).then_some(shrinker)
+        let shrinker = Shrinker { machine, goal, best: run.clone(), steps: 0 };
+        shrinker.meets_goal(run).then_some(shrinker)
     }
 
     fn editable_rounds(&self) -> usize {
@@ -132,42 +130,39 @@ impl<'a> Shrinker<'a> {
 
     /// Keeps the edit if the result is a run within the assumptions that meets the goal.
     fn attempt(&mut self, edit: Edit) -> Option<()> {
-        let round = self.edited(edit)?;
+        let acts = self.edited(edit)?;
         let mut run = self.best.clone();
-        run.rounds[edit.k] = round;
+        run.path.acts[edit.k] = acts;
         for k in edit.k..run.rounds.len() {
             self.steps += run.n;
-            run.rounds[k] = self.executed(&run, k)?;
+            self.execute(&mut run, k)?;
         }
 
-        let trace = Trace::of(self.machine, &run).ok()?;
-        if !self.meets_goal(&run, &trace) {
+        if !self.meets_goal(&run) {
             return None;
         }
 
         self.steps += 2 * run.n * run.rounds.len();
-        let is_admitted = (edit.k..run.rounds.len()).all(|k| self.admits(&trace, k));
+        let is_admitted = (edit.k..run.rounds.len()).all(|k| self.admits(&run, k) == Some(true));
         // The replay also checks that the adversary still has the signatures that it uses.
         if !is_admitted || run.replay(self.machine).is_err() {
             return None;
         }
 
         self.best = run;
-        self.trace = trace;
         Some(())
     }
 
-    /// The edited round with its old results; `None` if it has nothing to remove.
-    fn edited(&self, Edit { k, at, removal }: Edit) -> Option<heardof_check::Round> {
-        let original = &self.best.rounds[k];
-        let active = &self.trace.sets[k].active;
-        let plain = round_on(self.machine, &self.best, k, self.best.states_before(k)).ok()?;
-        let choices =
-            |p: Pid| Choices::in_round(plain.place, original.requests[p.index()].as_ref());
+    /// The acts of the edited round; `None` if it has nothing to remove.
+    fn edited(&self, Edit { k, at, removal }: Edit) -> Option<Vec<Act>> {
+        let original = &self.best.path.acts[k];
+        let plain = Round::after(self.machine, &self.best.path.states[k]).ok()?;
+        let active = plain.active(&self.best.start().byzantine).ok()?;
+        let choices = |p: Pid| Choices::in_round(plain.place, original[p.index()].request.as_ref());
         let request = |it: Choices| it.into_request(self.machine.algorithm(), plain.place);
         active.contains(&at).then_some(())?;
 
-        let mut round = original.clone();
+        let mut acts = original.clone();
         let mut own = choices(at);
         match removal {
             Removal::Restart => std::mem::take(&mut own.restarts).then_some(())?,
@@ -177,41 +172,42 @@ impl<'a> Shrinker<'a> {
                 sender.late.remove(&at)?;
                 match from == at {
                     true => own = sender,
-                    false => round.requests[from.index()] = request(sender),
+                    false => acts[from.index()].request = request(sender),
                 }
                 own.delayed = own.delayed.saturating_sub(1);
                 if let Removal::LateAndCurrent(_) = removal {
-                    round.heard[at.index()].remove(&from);
+                    acts[at.index()].heard.remove(&from);
                 }
             }
             Removal::Forgery(from) => {
-                round.forged[at.index()].get(&from).filter(|_| active.contains(&from))?;
-                round.forged[at.index()].remove(&from);
+                acts[at.index()].forged.get(&from).filter(|_| active.contains(&from))?;
+                acts[at.index()].forged.remove(&from);
             }
             Removal::Loss(from) => {
-                let is_missed = active.contains(&from) && !round.heard[at.index()].contains(&from);
+                let is_missed = active.contains(&from) && !acts[at.index()].heard.contains(&from);
                 // The message that arrives must not be a late one, which would be a new fault.
                 (is_missed && !choices(from).late.contains_key(&at)).then_some(())?;
-                plain.send(from, &original.acts()[from.index()]).ok()?.message_to(at)?;
-                round.heard[at.index()].insert(from);
+                plain.send(from, &original[from.index()]).ok()?.message_to(at)?;
+                acts[at.index()].heard.insert(from);
             }
         }
-        round.requests[at.index()] = request(own);
-        Some(round)
+        acts[at.index()].request = request(own);
+        Some(acts)
     }
 
-    /// The round with index `k` of an edited run, with its new results. Where a process has a
+    /// Computes the results of the round with index `k` of an edited run. Where a process has a
     /// choice, it takes the state that is closest to its old one.
-    fn executed(&self, run: &Counterexample, k: usize) -> Option<heardof_check::Round> {
-        let before = run.states_before(k);
-        let plain = round_on(self.machine, run, k, before).ok()?;
-        let active = plain.active(&run.byzantine).ok()?;
-        (active == self.trace.sets[k].active).then_some(())?;
+    fn execute(&self, run: &mut Counterexample, k: usize) -> Option<()> {
+        let (earlier, later) = run.path.states.split_at_mut(k + 1);
+        let (system, next) = (&earlier[k], &mut later[0]);
+        let plain = Round::after(self.machine, system).ok()?;
+        let active = plain.active(&system.byzantine).ok()?;
+        let original = Round::after(self.machine, &self.best.path.states[k]).ok()?;
+        (original.active(&system.byzantine).ok()? == active).then_some(())?;
 
-        let mut round = run.rounds[k].clone();
-        let acts = round.acts();
+        let acts = &mut run.path.acts[k];
         if let Some(extension) = Extension::of(self.machine.algorithm()) {
-            for (state, act) in before.iter().zip(&acts) {
+            for (state, act) in system.now.iter().zip(&*acts) {
                 let late = Choices::in_round(plain.place, act.request.as_ref()).late;
                 let was_sent = |(to, it): (&Pid, &Datum)| {
                     extension.sent(plain.place, state).contains(&(*to, it))
@@ -220,12 +216,13 @@ impl<'a> Shrinker<'a> {
             }
         }
 
-        let outboxes = plain.outboxes(&acts, &active).ok()?;
-        round.after = before.to_vec();
+        let outboxes = plain.outboxes(acts, &active).ok()?;
+        next.now.clone_from(&system.now);
+        next.kernel = system.kernel.filter(|q| active.all(|p| acts[p.index()].heard.contains(q)));
         for p in active.iter().copied() {
-            let act = &acts[p.index()];
+            let act = &mut acts[p.index()];
             let mailbox = round::deliver(p, act, &outboxes);
-            let old = &self.best.rounds[k].after[p.index()];
+            let old = &self.best.states_before(k + 1)[p.index()];
             let distance =
                 |it: &Outcome| it.state.as_ref().map_or(usize::MAX, |it| unequal(it, old));
 
@@ -235,21 +232,23 @@ impl<'a> Shrinker<'a> {
                 outcome = [outcome].into_iter().chain(others).min_by_key(distance)?;
             }
 
-            round.ties[p.index()] = outcome.tape.script();
-            round.coins[p.index()] = round.coins[p.index()].or(outcome.has_tossed.then_some(false));
-            round.after[p.index()] = outcome.state.ok()?;
+            act.ties = outcome.tape.script();
+            if outcome.has_tossed {
+                run.rounds[k].tossed.insert(p);
+            }
+            next.now[p.index()] = outcome.state.ok()?;
         }
-        Some(round)
+        Some(())
     }
 
-    fn meets_goal(&self, run: &Counterexample, trace: &Trace) -> bool {
+    fn meets_goal(&self, run: &Counterexample) -> bool {
         let machine = self.machine;
-        let pairs = |first: usize| trace.systems.iter().zip(&self.trace.systems).skip(first);
+        let pairs = |first: usize| run.path.states.iter().zip(&self.best.path.states).skip(first);
         let states = |first| pairs(first).flat_map(|(new, old)| new.now.iter().zip(&old.now));
 
         match self.goal {
             Goal::Claim(spec) => {
-                let subject = trace.last(machine.algorithm().specs[spec].speaks);
+                let subject = run.subject(machine.algorithm().specs[spec].speaks);
                 // The explanation of the violation quotes what the last restart has overwritten.
                 let mut last = states(run.rounds.len());
                 subject.is_some_and(|subject| machine.holds(spec, subject) == Ok(false))
@@ -266,32 +265,42 @@ impl<'a> Shrinker<'a> {
     }
 
     /// Whether the assumptions admit the round with index `k`, and the run need not end with it.
-    fn admits(&self, trace: &Trace, k: usize) -> bool {
-        let earlier = k.checked_sub(1).map(|previous| &trace.sets[previous]);
-        let reached = Reached::Round { before: &trace.systems[k], heard: &trace.sets[k], earlier };
-        let (_, findings) = Point { state: Some(&trace.systems[k + 1]), reached }.judge(
+    fn admits(&self, run: &Counterexample, k: usize) -> Option<bool> {
+        let earlier = k.checked_sub(1).and_then(|previous| self.heard_of(run, previous));
+        let (before, heard) = (&run.path.states[k], &self.heard_of(run, k)?);
+        let reached = Reached::Round { before, heard, earlier: earlier.as_ref() };
+        let (_, findings) = Point { state: Some(&run.path.states[k + 1]), reached }.judge(
             self.machine,
             &[],
             None,
             None,
         );
 
-        let is_last = k + 1 == trace.sets.len();
+        let is_last = k + 1 == run.rounds.len();
         let ends_run = |finding: &Finding| match self.goal {
             Goal::Claim(spec) if !is_last => {
                 finding.function.as_ref() == Some(&self.machine.algorithm().specs[spec].name)
             }
             _ => false,
         };
-        findings.iter().all(|finding| finding.kind != Kind::Outside && !ends_run(finding))
+        Some(findings.iter().all(|finding| finding.kind != Kind::Outside && !ends_run(finding)))
     }
-}
 
-/// `None` if the history cannot be judged, or has a call that no client has made.
-fn is_linearizable(machine: &dyn Machine, run: &Counterexample) -> Option<bool> {
-    let object = Object::of(&*machine.typed_program().ok()?).ok()??;
-    let calls = run.calls(machine).filter(|all| !all.iter().flatten().any(Calls::is_invented))?;
-    Some(History::of_run(&object, run.n, &calls).ok()?.is_linearizable())
+    /// The round with index `k` as the predicates see it.
+    fn heard_of(&self, run: &Counterexample, k: usize) -> Option<HeardOfData> {
+        let (system, acts) = (&run.path.states[k], &run.path.acts[k]);
+        let safe = |act: &Act| act.heard.filter(|q| act.forged.get(q).is_none());
+        Some(HeardOfData {
+            heard: acts.iter().map(|act| act.heard.clone()).collect(),
+            safe: acts.iter().map(safe).collect(),
+            coins: acts.iter().map(|act| act.coin).collect(),
+            active: Round::after(self.machine, system).ok()?.active(&system.byzantine).ok()?,
+            byzantine: system.byzantine.clone(),
+            round: system.round,
+            kernel_before: system.kernel.clone(),
+            parameters: system.parameters.clone(),
+        })
+    }
 }
 
 /// The number of written fields in which two states differ.

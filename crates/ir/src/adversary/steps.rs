@@ -27,7 +27,7 @@ use std::collections::BTreeMap;
 /// The prefix of the hidden field with the value that the last restart has overwritten, if any.
 const WAS: &str = "$was_";
 /// The helper that gives a state as it was before its last restart.
-pub(crate) const BETWEEN: &str = "$restart.before::state";
+pub const BETWEEN: &str = "$restart.before::state";
 /// The helper that gives it without the hidden values.
 pub(crate) const AFTER: &str = "$restart.after::state";
 /// The prefix of the helpers that keep the written texts of the properties.

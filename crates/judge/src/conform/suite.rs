@@ -170,9 +170,9 @@ fn imported(
 
     // The import drops a coin that the model does not read, but a mistake may read it.
     let mut scenario = run.scenario().clone();
-    for round in found.rounds.iter().filter(|round| model.reads_coin(round.number)) {
-        for p in Pid::all(found.n).filter(|p| round.coins[p.index()] == Some(true)) {
-            scenario.decide(round.number, p, true, &round.ties[p.index()]);
+    for (k, acts) in found.path.acts.iter().enumerate().filter(|(k, _)| model.reads_coin(*k)) {
+        for (p, act) in Pid::all(found.n).zip(acts).filter(|(_, act)| act.coin) {
+            scenario.decide(k, p, true, &act.ties);
         }
     }
     run.replace(model, scenario);

@@ -315,7 +315,9 @@ impl Explored {
             } else if said.ends_with("does not hold at the start") {
                 Some(format!("initial/{name}"))
             } else if said.ends_with("does not hold of the step") {
-                violation.run.rounds.first().map(|round| format!("property/{}/{name}", round.name))
+                let rounds = &machine.algorithm().rounds;
+                let round = &rounds[violation.run.start().round % rounds.len()];
+                violation.run.rounds.first().map(|_| format!("property/{}/{name}", round.name))
             } else {
                 None
             };

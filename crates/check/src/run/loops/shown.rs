@@ -5,7 +5,7 @@
 
 use super::region::Lasso;
 use super::system::{Goal, Kind, Path, State, System};
-use crate::counterexample::{Counterexample, Round};
+use crate::counterexample::Counterexample;
 use crate::explore::Halt;
 use crate::predicate::set_of;
 use crate::violation::{Violation, ViolationKind};
@@ -20,16 +20,8 @@ pub(super) fn violation(
 ) -> Result<Violation, Halt> {
     let (set, start) = (system.stepper.set, system.reached()[0]);
     let first = system.stepper.system(system.states.row(start), &system.firsts).now;
-    let run = Counterexample {
-        n: set.n,
-        parameters: set.parameters.clone(),
-        inputs: system.inputs.clone(),
-        initially: first.clone(),
-        before: first,
-        rounds: vec![],
-        byzantine: set_of(set.fault.byzantine),
-        stuck: None,
-    };
+    let system_size = (set.n, set.parameters.clone(), set_of(set.fault.byzantine));
+    let run = Counterexample::starting(system_size, system.inputs.clone(), first);
 
     let prefix = system.run_to(lasso.start);
     let mut walk = Walk { system, run, at: start };
@@ -46,7 +38,7 @@ pub(super) fn violation(
     };
 
     let Walk { system, run, .. } = walk;
-    run.replay(set.machine).map_err(|why| defect(&why))?;
+    run.replay(set.machine).map_err(|why| defect(&why.to_string()))?;
     let property = set.machine.algorithm().specs[goal.spec].name.clone();
     let explanation = format!(
         "`{property}{}` need not hold in a fair run: it repeats for ever from round {loop_start}{}, \
@@ -105,7 +97,7 @@ impl Walk<'_, '_> {
             });
             let concrete = concrete.map_err(|why| Halt::Function("a run", why))?;
             let concrete = concrete.ok_or_else(|| defect("a round could not be made concrete"))?;
-            self.run.rounds.push(Round { number: self.run.rounds.len(), ..concrete.round });
+            self.run.push(concrete.round);
             self.at = *state;
         }
         Ok(())

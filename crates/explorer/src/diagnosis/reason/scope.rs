@@ -4,13 +4,17 @@
 //! the field `term` of p1.
 
 use super::Reads;
+use super::code::Code;
+use super::fact::Fact;
 use heardof_core::ir::adversary::is_hidden;
 use heardof_core::ir::{Pos, Speaks};
 use heardof_core::machine::Subject;
 use heardof_core::program::Fragment;
 use heardof_core::system::SystemData;
-use heardof_core::typed::{Constructor, Expr, Node, Pattern, SystemOp, Ty, Typed, Variable};
-use heardof_core::{Datum, Pid, Program};
+use heardof_core::typed::{
+    Constructor, Expr, Member, Node, Pattern, SystemOp, Ty, Typed, Variable,
+};
+use heardof_core::{Datum, Pid, Program, Sort};
 use std::cell::Cell;
 
 /// The most parts of a formula that are evaluated. Each is compiled first.
@@ -33,11 +37,20 @@ pub(super) struct Scope<'a> {
 pub(super) struct Binding {
     pub(super) variable: Variable,
     pub(super) value: Datum,
-    /// What is printed in the place of its name.
-    pub(super) alias: Option<String>,
+    /// What is printed in the place of its name; `None` if nothing can be.
+    pub(super) code: Option<Code>,
+    /// The condition whose value it is.
+    pub(super) condition: Option<Expr>,
     /// The process whose state it is.
     pub(super) process: Option<Pid>,
     pub(super) origin: Origin,
+}
+
+/// The new value of a variable.
+pub(super) struct Change {
+    pub(super) variable: Variable,
+    pub(super) value: Datum,
+    pub(super) code: Option<Code>,
 }
 
 /// What a reader has to know about an expression.
@@ -45,7 +58,15 @@ pub(super) struct Binding {
 pub(super) struct Origin {
     /// The values of its variables, and of those in their definitions.
     pub(super) values: Vec<String>,
+    /// About the definitions of those variables.
+    pub(super) facts: Vec<Fact>,
     pub(super) reads: Reads,
+}
+
+impl Binding {
+    pub(super) fn new(variable: Variable, value: Datum, code: Option<Code>) -> Binding {
+        Binding { variable, value, code, condition: None, process: None, origin: Origin::default() }
+    }
 }
 
 impl<'a> Scope<'a> {
@@ -68,8 +89,14 @@ impl<'a> Scope<'a> {
         self.program.typed()
     }
 
-    pub(super) fn is_of_step(&self) -> bool {
-        self.speaks == Speaks::Step
+    /// What the explorer calls this parameter of the claim.
+    pub(super) fn system_name(&self, variable: &Variable) -> Option<&'static str> {
+        let names = if self.speaks == Speaks::Step { &["old", "new"][..] } else { &["s"] };
+        names.get(self.systems.iter().position(|it| it == variable)?).copied()
+    }
+
+    pub(super) fn literal(&self, value: &Datum, ty: &Ty) -> Option<Code> {
+        Code::literal(value, &self.typed().sort(ty)?)
     }
 
     pub(super) fn is_state(&self, ty: &Ty) -> bool {
@@ -100,6 +127,10 @@ impl<'a> Scope<'a> {
 
     /// `None` if it panics, has an unbound variable, or is no value.
     pub(super) fn value(&self, e: &Expr) -> Option<Datum> {
+        if let Some(binding) = e.variable().and_then(|variable| self.binding(variable)) {
+            return Some(binding.value.clone());
+        }
+
         self.evaluations.update(|count| count + 1);
         let result =
             self.typed().sort(&e.ty).filter(|_| self.evaluations.get() < MAX_EVALUATIONS)?;
@@ -120,7 +151,7 @@ impl<'a> Scope<'a> {
     }
 
     /// The bound variables that a statement changes, with their new values.
-    pub(super) fn effect(&self, statement: &Expr) -> Option<Vec<(Variable, Datum)>> {
+    pub(super) fn effect(&self, statement: &Expr) -> Option<Vec<Change>> {
         let uses = self.uses(statement);
         let parts = Vec::from_iter(uses.iter().map(|(part, _)| (*part).clone()));
         let ty = Ty::Tuple(parts.iter().map(|part| part.ty.clone()).collect());
@@ -133,7 +164,12 @@ impl<'a> Scope<'a> {
         let Datum::Tuple(values) = self.value(&block)? else { return None };
 
         let changed = uses.iter().zip(values.iter()).filter(|((_, old), new)| old.value != **new);
-        Some(changed.map(|((_, old), new)| (old.variable.clone(), new.clone())).collect())
+        let change = |((part, old), new): (&(&Expr, &Binding), &Datum)| Change {
+            variable: old.variable.clone(),
+            value: new.clone(),
+            code: self.literal(new, &part.ty),
+        };
+        Some(changed.map(change).collect())
     }
 
     /// The process whose present state `e` is, if that is known.
@@ -162,6 +198,7 @@ impl<'a> Scope<'a> {
         let mut origin = Origin::default();
         for (_, binding) in self.uses(e) {
             origin.values.extend(binding.origin.values.iter().cloned());
+            origin.facts.extend(binding.origin.facts.iter().cloned());
             origin.reads.extend(&binding.origin.reads);
         }
 
@@ -252,5 +289,42 @@ pub(super) fn matched(pattern: &Pattern, value: &Datum) -> Option<Vec<(Variable,
             };
             all(parts.iter().map(|(member, part)| (part, values.get(member.index))).collect())
         }
+    }
+}
+
+/// The same variables with their sorts, each with its place in the value that `whole` prints, if
+/// Rust can name that.
+pub(super) fn places(
+    pattern: &Pattern,
+    whole: Option<Code>,
+    sort: &Sort,
+) -> Vec<(Variable, Sort, Option<Code>)> {
+    let part = |suffix: &str| whole.as_ref().map(|whole| whole.followed_by(suffix));
+    match (pattern, sort) {
+        (Pattern::Bind(variable), _) => vec![(variable.clone(), sort.clone(), whole)],
+        (Pattern::At(variable, inner), _) => {
+            let own = (variable.clone(), sort.clone(), whole.clone());
+            [vec![own], places(inner, whole, sort)].concat()
+        }
+        // The alternatives may bind a variable to different parts.
+        (Pattern::Or(alternatives), _) => places(&alternatives[0], None, sort),
+        (Pattern::Tuple(parts), Sort::Tuple(sorts)) => {
+            let all = parts.iter().zip(sorts).enumerate();
+            all.flat_map(|(k, (it, sort))| places(it, part(&format!(".{k}")), sort)).collect()
+        }
+        (Pattern::Construct(constructor, parts), _) => {
+            let of_member = |(member, it): &(Member, Pattern)| match (constructor, sort) {
+                (_, Sort::Option(content)) => places(it, part(".unwrap()"), content),
+                (_, Sort::Struct(_, fields)) => {
+                    places(it, part(&format!(".{}", member.name)), &fields[member.index].1)
+                }
+                (Constructor::Variant { index, .. }, Sort::Enum(_, variants)) => {
+                    places(it, None, &variants[*index].1[member.index].1)
+                }
+                _ => vec![],
+            };
+            parts.iter().flat_map(of_member).collect()
+        }
+        _ => vec![],
     }
 }

@@ -3,41 +3,57 @@
 //! Example: a false `forall` is decided by one element, and a false `a || b` by both operands. A part
 //! that cannot be followed further becomes a fact.
 
-use super::Reason;
+use super::Reads;
+use super::code::Code;
 use super::difference::difference;
-use super::scope::{Binding, Origin, Scope, matched};
-use super::source::{ELIDED, atom, is_temporary, pattern, source};
+use super::fact::{Fact, Statement, shown};
+use super::scope::{Binding, Change, Origin, Scope, matched, places};
+use super::source::{is_temporary, pattern, source};
 use crate::page::cut;
 use heardof_core::ir::Op;
+use heardof_core::ir::adversary::is_hidden;
 use heardof_core::typed::{
     Builtin, Callee, ConsumerOp, Effects, Expr, FunctionOp, Lambda, Loop, Node, OptionOp, Pattern,
-    SetOp, SystemOp, Ty, Variable,
+    SetOp, SourceOp, SystemOp, Ty, Variable,
 };
-use heardof_core::{Datum, Phase};
+use heardof_core::{Datum, Phase, roles};
 
 /// A quantifier that all its elements decide is followed into at most so many.
 const MAX_ELEMENTS: usize = 5;
 
-/// The most characters of an expression or a value.
+/// The most characters of the place where two values differ, and of the domain of a variable.
 const MAX_CHARS: usize = 160;
 
+/// A variable with a longer definition is replaced by its value, and the definition becomes a fact.
+const MAX_INLINED_CHARS: usize = 72;
+
+/// A reason whose facts are still to be confirmed.
+#[derive(Clone, Default)]
+pub(super) struct Found {
+    pub(super) values: Vec<String>,
+    pub(super) facts: Vec<Fact>,
+    pub(super) reads: Reads,
+    /// What the parts read that decide the formula, and have no text.
+    pub(super) unprinted: Reads,
+}
+
 /// `None` unless `formula` is false.
-pub(super) fn why_false(scope: Scope<'_>, formula: &Expr) -> Option<Reason> {
-    let mut walk = Walk { scope, reason: Reason::default(), naming: Naming::Names };
+pub(super) fn why_false(scope: Scope<'_>, formula: &Expr) -> Option<Found> {
+    let mut walk = Walk { scope, reason: Found::default(), naming: Naming::Names };
     (!walk.explain(formula)?).then_some(walk.reason)
 }
 
-/// How the facts refer to the variables of quantifiers.
+/// Whether the reason lists the values of variables.
 #[derive(Clone, Copy, PartialEq)]
 enum Naming {
     Names,
-    /// Each variable takes several values, so these stand in its place.
+    /// Each variable takes several values, so none is listed.
     Values,
 }
 
 struct Walk<'a> {
     scope: Scope<'a>,
-    reason: Reason,
+    reason: Found,
     naming: Naming,
 }
 
@@ -57,6 +73,13 @@ impl Walk<'_> {
     fn follow(&mut self, e: &Expr, truth: bool) -> Option<()> {
         match &e.node {
             Node::Bool(_) => {}
+            // A variable that the condition reads may have changed since.
+            Node::Var(variable)
+                if let Some(condition) = self.scope.binding(variable)?.condition.clone()
+                    && self.scope.truth(&condition) == Some(truth) =>
+            {
+                self.explain(&condition)?;
+            }
             // The statement that has assigned it was explained.
             Node::Var(variable) if is_temporary(variable) => self.note(self.scope.origin(e)),
             Node::Not(inner) => _ = self.explain(inner)?,
@@ -87,6 +110,8 @@ impl Walk<'_> {
                 true => self.explain_either(&arguments[0], false, &arguments[1])?,
                 false => self.explain_both(&arguments[0], &arguments[1])?,
             },
+            // The extension asks whether a restart has changed something. That is not in the source.
+            Node::Builtin(..) if mentions_field(e, &is_hidden) => {}
             Node::Builtin(op, arguments) => self.follow_quantifier(*op, arguments, truth)?,
             _ => return None,
         }
@@ -130,6 +155,10 @@ impl Walk<'_> {
         let function = self.scope.typed().function(callee);
         let mut body = function.body.as_ref().ok()?.clone();
         let outer = self.scope.bindings.len();
+        // The user has not written the methods of `Roles`.
+        if mentions_field(&body, &|name| name == roles::MAP_FIELD) {
+            return None;
+        }
 
         for (parameter, argument) in function.params.iter().zip(arguments) {
             if argument.ty != Ty::System {
@@ -180,10 +209,10 @@ impl Walk<'_> {
             self.naming = Naming::Values;
             self.note(self.scope.origin(domain));
         }
-        let mut deciding = elements.iter().filter_map(|element| {
+        let mut deciding = elements.iter().enumerate().filter_map(|(k, element)| {
             let outer = self.scope.bindings.len();
-            let patterns = closure.params.iter().map(|(pattern, _)| pattern);
-            let origin = self.bind_elements(patterns.zip(element), domain)?;
+            let patterns = closure.params.iter().map(|(pattern, ty)| (pattern, ty));
+            let origin = self.bind_elements(patterns.zip(element), domain, k)?;
 
             let is_deciding = self.scope.truth(&closure.body) == Some(truth);
             if is_deciding {
@@ -254,38 +283,63 @@ impl Walk<'_> {
         }
     }
 
-    /// Binds patterns to elements of `domain`, and returns what a reader has to know about them.
+    /// Binds patterns to the element of `domain` at `position`, and returns what a reader has to
+    /// know about it.
     fn bind_elements<'e>(
         &mut self,
-        pairs: impl Iterator<Item = (&'e Pattern, &'e Datum)>,
+        pairs: impl Iterator<Item = ((&'e Pattern, &'e Ty), &'e Datum)>,
         domain: &Expr,
+        position: usize,
     ) -> Option<Origin> {
         let mut origin = self.scope.origin(domain);
-        for (part, element) in pairs {
-            let variables = matched(part, element)?;
-            let is_named = self.naming == Naming::Names
-                && variables.iter().any(|(variable, _)| !is_temporary(variable));
+        let whole = source(&self.scope, collection(domain));
+        let place = whole.as_ref().and_then(|whole| match domain.ty {
+            Ty::Option(_) => Some(whole.followed_by(".unwrap()")),
+            _ => domain.call_of(SourceOp::Vec).map(|_| whole.followed_by(format!("[{position}]"))),
+        });
 
-            let mut text = format!("{} = {}", pattern(part), shown(element));
-            if domain.ty != Ty::System && !matches!(domain.ty, Ty::Option(_)) {
-                text +=
-                    &format!(" in {}", cut(&source(&self.scope, collection(domain)), MAX_CHARS));
+        for ((part, ty), element) in pairs {
+            let variables = part.variables();
+            if self.naming == Naming::Names && variables.iter().any(|it| !is_temporary(it)) {
+                let mut text = self.definition(&variables, &pattern(part), element);
+                if let Some(whole) = &whole
+                    && !matches!(domain.ty, Ty::System | Ty::Option(_))
+                {
+                    text += &format!(" in {}", cut(&whole.text, MAX_CHARS));
+                }
+                origin.values.push(text);
             }
-            origin.values.extend(is_named.then_some(text));
-
-            for (variable, value) in variables {
-                let is_replaced =
-                    !is_named || is_temporary(&variable) || matches!(value, Datum::Pid(_));
-                let alias = is_replaced.then(|| shown(&value));
-                let origin = origin.clone();
-                self.scope.bindings.push(Binding { variable, value, alias, process: None, origin });
+            for binding in self.bindings(part, (element, ty), place.clone())? {
+                self.scope.bindings.push(Binding { origin: origin.clone(), ..binding });
             }
         }
         Some(origin)
     }
 
-    /// Binds the variables of `part` to the value of `e`. One that only renames a place is replaced
-    /// by that place.
+    /// The variables of `part` in a value that `place` prints. A variable is printed as its own
+    /// place, unless that is long or it is a process.
+    fn bindings(
+        &self,
+        part: &Pattern,
+        (whole, ty): (&Datum, &Ty),
+        place: Option<Code>,
+    ) -> Option<Vec<Binding>> {
+        let places = places(part, place, &self.scope.typed().sort(ty)?);
+        let binding = |(variable, value): (Variable, Datum)| {
+            let (_, sort, place) = places.iter().find(|(known, ..)| *known == variable)?;
+            let literal = Code::literal(&value, sort);
+            let is_short = |code: &&Code| match (&value, &literal) {
+                (Datum::Pid(_), _) => false,
+                (_, Some(literal)) => code.text.len() <= MAX_INLINED_CHARS.max(literal.text.len()),
+                (_, None) => true,
+            };
+            let code = place.as_ref().filter(is_short).cloned().or(literal);
+            Some(Binding::new(variable, value, code))
+        };
+        matched(part, whole)?.into_iter().map(binding).collect()
+    }
+
+    /// Binds the variables of `part` to the value of `e`.
     fn define(&mut self, part: &Pattern, e: &Expr) -> Option<()> {
         if let (Pattern::Tuple(parts), Node::Tuple(values)) = (part, &e.node) {
             return parts.iter().zip(values).try_for_each(|(part, e)| self.define(part, e));
@@ -294,23 +348,36 @@ impl Walk<'_> {
         let whole = self.scope.value(e)?;
         let is_whole = matches!(part, Pattern::Bind(_));
         let is_state = self.scope.is_state(&e.ty);
-        for (variable, value) in matched(part, &whole)? {
-            let is_renaming = is_state || is_temporary(&variable) || is_place(e);
-            let alias = match value {
-                _ if is_whole && is_renaming => Some(atom(&self.scope, e)),
-                Datum::Pid(p) => Some(p.to_string()),
-                _ if self.naming == Naming::Values || is_temporary(&variable) => {
-                    Some(shown(&value))
-                }
-                _ => None,
-            };
-
+        let code = source(&self.scope, e);
+        for mut binding in self.bindings(part, (&whole, &e.ty), code.clone())? {
             let mut origin = self.scope.origin(e);
-            origin.values.extend(alias.is_none().then(|| definition(&variable, &value)));
-            let process = (is_whole && is_state).then(|| self.scope.process(e)).flatten();
-            self.scope.bindings.push(Binding { variable, value, alias, process, origin });
+            let is_renaming = is_whole && (is_state || is_place(e));
+            if !is_renaming && !is_temporary(&binding.variable) && self.naming == Naming::Names {
+                let variable = &binding.variable;
+                origin.values.push(self.definition(&[variable], &variable.name, &binding.value));
+            }
+
+            let is_inlined = |it: &Code| code.as_ref().is_some_and(|of| it.text.contains(&of.text));
+            if !binding.code.as_ref().is_some_and(is_inlined) && !origin.reads.is_empty() {
+                origin.facts.extend(self.value_fact(e));
+            }
+            origin.facts.extend(self.counted(e));
+
+            binding.condition = (is_whole && e.ty == Ty::Bool).then(|| e.clone());
+            binding.process = (is_whole && is_state).then(|| self.scope.process(e)).flatten();
+            self.scope.bindings.push(Binding { origin, ..binding });
         }
         Some(())
+    }
+
+    /// `name = value`. It says so if one of the `variables` hides another, such as a caller's.
+    fn definition(&self, variables: &[&Variable], name: &str, value: &Datum) -> String {
+        let hides = |it: &&Variable| {
+            let mut others = self.scope.bindings.iter().filter(|other| other.variable != **it);
+            others.any(|other| other.variable.name == it.name && other.value != *value)
+        };
+        let inner = if variables.iter().any(hides) { "inner " } else { "" };
+        format!("{inner}{name} = {}", shown(value))
     }
 
     /// Applies a statement to the scope. If it assigns a truth value or leaves a loop, the
@@ -325,8 +392,9 @@ impl Walk<'_> {
             return Some(());
         }
 
-        let decides =
-            changes.iter().any(|(it, value)| is_temporary(it) || matches!(value, Datum::Bool(_)));
+        let decides = changes
+            .iter()
+            .any(|it| is_temporary(&it.variable) || matches!(it.value, Datum::Bool(_)));
         let bindings = self.scope.bindings.clone();
         let reason = self.reason.clone();
         let is_explained = decides && self.explain_assignment(statement).is_some();
@@ -341,12 +409,12 @@ impl Walk<'_> {
         Some(())
     }
 
-    fn assign(&mut self, changes: Vec<(Variable, Datum)>, from: &Origin) {
-        for (variable, value) in changes {
-            let alias = is_temporary(&variable).then(|| shown(&value));
-            let values = Vec::from_iter(alias.is_none().then(|| definition(&variable, &value)));
-            let origin = Origin { values, reads: from.reads.clone() };
-            self.scope.bindings.push(Binding { variable, value, alias, process: None, origin });
+    fn assign(&mut self, changes: Vec<Change>, from: &Origin) {
+        for Change { variable, value, code } in changes {
+            let is_named = !is_temporary(&variable);
+            let values = is_named.then(|| self.definition(&[&variable], &variable.name, &value));
+            let origin = Origin { values: Vec::from_iter(values), ..from.clone() };
+            self.scope.bindings.push(Binding { origin, ..Binding::new(variable, value, code) });
         }
     }
 
@@ -374,16 +442,18 @@ impl Walk<'_> {
 
     /// Explains the iteration that leaves the loop, or else the last one that changes a truth value.
     fn explain_loop(&mut self, repeated: &Loop) -> Option<()> {
-        let earlier = Origin { values: vec![], reads: self.scope.origin(&repeated.body).reads };
+        let earlier =
+            Origin { reads: self.scope.origin(&repeated.body).reads, ..Origin::default() };
+        let ty = repeated.source.ty.as_iterator()?;
         let mut last = None;
-        for item in self.items(&repeated.source)? {
+        for (k, item) in self.items(&repeated.source)?.iter().enumerate() {
             let outer = self.scope.bindings.len();
-            let element = [(&repeated.pattern, &item)].into_iter();
-            let origin = self.bind_elements(element, &repeated.source)?;
+            let element = [((&repeated.pattern, ty), item)].into_iter();
+            let origin = self.bind_elements(element, &repeated.source, k)?;
 
             let changes = self.scope.effect(&repeated.body)?;
             let before = self.scope.bindings.clone();
-            let decides = changes.iter().any(|(_, value)| matches!(value, Datum::Bool(_)));
+            let decides = changes.iter().any(|it| matches!(it.value, Datum::Bool(_)));
             self.scope.bindings.truncate(outer);
             self.assign(changes, &earlier);
 
@@ -402,9 +472,16 @@ impl Walk<'_> {
         self.explain_assignment(&repeated.body)
     }
 
-    fn note(&mut self, Origin { values, reads }: Origin) {
+    fn note(&mut self, Origin { values, facts, reads }: Origin) {
         values.into_iter().for_each(|value| add_once(&mut self.reason.values, value));
+        facts.into_iter().for_each(|fact| self.add(fact));
         self.reason.reads.extend(reads);
+    }
+
+    fn add(&mut self, fact: Fact) {
+        if self.reason.facts.iter().all(|known| known.statement != fact.statement) {
+            self.reason.facts.push(fact);
+        }
     }
 
     /// Adds the value of `e` as a fact, and returns it.
@@ -413,19 +490,25 @@ impl Walk<'_> {
         if let Node::Tuple(parts) = &e.node {
             parts.iter().for_each(|part| _ = self.add_value(part));
         } else {
+            self.value_fact(e).into_iter().for_each(|fact| self.add(fact));
             self.note(self.scope.origin(e));
-            self.value_text(e).into_iter().for_each(|it| add_once(&mut self.reason.facts, it));
         }
         Some(value)
     }
 
     /// `` `p0.vote` is None ``, unless that says nothing new.
-    fn value_text(&self, e: &Expr) -> Option<String> {
-        let text = cut(&source(&self.scope, e), MAX_CHARS);
-        let is_named = e.variable().is_some_and(|variable| *variable.name == text);
+    fn value_fact(&self, e: &Expr) -> Option<Fact> {
         let value = self.scope.value(e).filter(|_| !self.scope.is_state(&e.ty))?;
-        (!is_named && text != shown(&value) && text != ELIDED)
-            .then(|| format!("`{text}` is {}", shown(&value)))
+        let code = source(&self.scope, e).filter(|_| !self.is_literal(e, &value))?;
+        Some(Fact::new(code.text, value, self.scope.origin(e).reads))
+    }
+
+    fn is_literal(&self, e: &Expr, value: &Datum) -> bool {
+        source(&self.scope, e).is_some_and(|code| Some(code) == self.scope.literal(value, &e.ty))
+    }
+
+    fn is_constant(&self, e: &Expr) -> bool {
+        self.scope.value(e).is_some_and(|value| self.is_literal(e, &value))
     }
 
     fn add_fact(&mut self, e: &Expr, truth: bool) {
@@ -434,44 +517,43 @@ impl Walk<'_> {
         let compares_processes = origin.reads.is_empty()
             && !operands.is_empty()
             && operands.iter().all(|it| it.ty == Ty::Pid && it.variable().is_some());
-        self.note(origin);
 
-        let text = cut(&source(&self.scope, e), MAX_CHARS);
-        if compares_processes || text == ELIDED {
-            return;
-        }
-
-        // The value of the only operand says more than a test such as `is_empty`.
-        if let (Node::Builtin(..), [operand]) = (&e.node, &operands[..])
-            && let Some(value) = self.value_text(operand)
-        {
-            return add_once(&mut self.reason.facts, value);
-        }
-
-        let details = match &e.node {
-            Node::Op(op, a, b) => self.comparison(*op, [a, b], truth).into_iter().collect(),
-            Node::Builtin(..) | Node::Call(..) => {
-                let values = operands.iter().filter_map(|it| self.value_text(collection(it)));
-                Vec::from_iter(values)
+        match (source(&self.scope, e), &e.node, &operands[..]) {
+            _ if compares_processes => {}
+            // A pattern has tested a part of a value, which is a fact already.
+            (_, Node::Op(..), [a, b]) if truth && self.is_constant(a) && self.is_constant(b) => {
+                self.reason.unprinted.extend(&origin.reads)
             }
-            _ => vec![],
-        };
-        let colon = if details.is_empty() { "" } else { ": " };
-        add_once(
-            &mut self.reason.facts,
-            format!("`{text}` is {truth}{colon}{}", details.join(", ")),
-        );
+            // The value of the only operand says more than a test such as `is_empty`.
+            (_, Node::Builtin(..), [operand]) if let Some(fact) = self.value_fact(operand) => {
+                self.add(fact)
+            }
+            (Some(code), node, _) if !self.is_literal(e, &Datum::Bool(truth)) => {
+                let mut fact = Fact::new(code.text, Datum::Bool(truth), origin.reads.clone());
+                if let Node::Op(op, a, b) = node {
+                    fact.relation = self.comparison(*op, [a, b], truth);
+                } else if let Node::Builtin(..) | Node::Call(..) = node {
+                    fact.operands = operands.iter().filter_map(|it| self.operand(it)).collect();
+                }
+                self.add(fact);
+            }
+            _ => self.reason.unprinted.extend(&origin.reads),
+        }
 
-        let mut counts = vec![];
-        e.walk(&mut |part| counts.extend(part.call_of(SystemOp::Count)));
-        counts.into_iter().for_each(|arguments| _ = self.add_counted(arguments));
+        self.counted(e).into_iter().for_each(|fact| self.add(fact));
+        self.note(origin);
+    }
+
+    /// The value of an operand, unless it is the parameters, which a report names anyway.
+    fn operand(&self, e: &Expr) -> Option<Statement> {
+        let fact = self.value_fact(collection(e))?;
+        Some(fact.statement).filter(|it| !it.code.ends_with(".parameters()"))
     }
 
     /// How the operands compare, unless the comparison shows that.
     fn comparison(&self, op: Op, operands: [&Expr; 2], truth: bool) -> Option<String> {
         let [a, b] = [self.scope.value(operands[0])?, self.scope.value(operands[1])?];
-        let is_literal = |e: &Expr, value: &Datum| source(&self.scope, e) == shown(value);
-        let literals = [is_literal(operands[0], &a), is_literal(operands[1], &b)];
+        let literals = [self.is_literal(operands[0], &a), self.is_literal(operands[1], &b)];
         let is_equation = matches!(op, Op::Eq | Op::Ne);
         let are_equal = is_equation && truth == (op == Op::Eq);
 
@@ -491,14 +573,21 @@ impl Walk<'_> {
         })
     }
 
-    /// Names the processes that `s.count(..)` counts.
-    fn add_counted(&mut self, arguments: &[Expr]) -> Option<()> {
-        let set = Node::Builtin(SystemOp::Set.into(), arguments.to_vec());
-        let set = self.scope.value(&Expr::new(set, Ty::Set(Box::new(Ty::Pid)), arguments[0].at))?;
-        let test = cut(&source(&self.scope, arguments.last()?), MAX_CHARS);
-        add_once(&mut self.reason.facts, format!("`{test}` holds for {set}"));
-        Some(())
+    /// Names the processes that each `s.count(..)` in `e` counts.
+    fn counted(&self, e: &Expr) -> Vec<Fact> {
+        let mut counts = vec![];
+        e.walk(&mut |part| counts.extend(part.call_of(SystemOp::Count)));
+
+        let set = |arguments: &[Expr]| {
+            let set = Node::Builtin(SystemOp::Set.into(), arguments.to_vec());
+            self.value_fact(&Expr::new(set, Ty::Set(Box::new(Ty::Pid)), arguments[0].at))
+        };
+        counts.into_iter().filter_map(set).collect()
     }
+}
+
+fn mentions_field(e: &Expr, test: &dyn Fn(&str) -> bool) -> bool {
+    e.any(&|part| matches!(&part.node, Node::Field(_, member) if test(&member.name)))
 }
 
 /// The collection that an iterator begins with, or else `e`.
@@ -515,14 +604,6 @@ fn is_place(e: &Expr) -> bool {
         Node::Field(of, _) => is_place(of) || matches!(of.node, Node::Call(..)),
         _ => false,
     }
-}
-
-fn shown(value: &Datum) -> String {
-    cut(&value.to_string(), MAX_CHARS)
-}
-
-fn definition(variable: &Variable, value: &Datum) -> String {
-    format!("{} = {}", variable.name, shown(value))
 }
 
 fn add_once(all: &mut Vec<String>, text: String) {

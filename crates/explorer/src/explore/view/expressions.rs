@@ -8,8 +8,8 @@
 use super::markup::{act, shown};
 use crate::explore::action::{Action, FocusEdit};
 use crate::explore::address::MAX_EXPRESSIONS;
-use crate::explore::expression::Expression;
 use crate::explore::inspector::Inspector;
+use crate::expression::{Expression, Systems};
 use crate::page::{cut, escaped, prose, terse};
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
@@ -21,9 +21,9 @@ const NEARBY_ROUNDS: usize = 30;
 /// The most characters of a value in a cell.
 const MAX_CELL_CHARS: usize = 60;
 
-const HINT: &str = "Rust, as in the specification: `s` is the system after a round, `old` the one \
-                    before, `ho` the heard-of sets, `p0` a process id. With `p` (a state) or `i` \
-                    (its id), each process gets a row.";
+const HINT: &str = "Rust, as in the specification: `s` or `new` is the system after a round, \
+                    `old` the one before, `ho` the heard-of sets, `p0` a process id, and `p0.x` its \
+                    field. With `p` (a state) or `i` (its id), each process gets a row.";
 
 pub(crate) fn panel(model: &Model<'_>, run: &Run, at: usize, inspector: &Inspector) -> String {
     let name = model.algorithm().fields.first().map_or(String::new(), |f| format!(".{}", f.name));
@@ -76,8 +76,14 @@ fn table(run: &Run, at: usize, expression: &Expression) -> String {
         )
     };
 
+    let value = |k: usize, p: Pid| {
+        let frame = Some(&frames[k]).filter(|frame| !frame.is_stuck())?;
+        let old = k.checked_sub(1).map(|previous| &frames[previous].state);
+        let sets = frame.round.as_ref().map(|round| &round.sets);
+        expression.value(Systems { old, now: &frame.state, sets }, p)
+    };
     let row = |p: Pid| {
-        let values: Vec<_> = nearby.clone().map(|k| (k, expression.value(frames, k, p))).collect();
+        let values: Vec<_> = nearby.clone().map(|k| (k, value(k, p))).collect();
         let name = if expression.is_per_process() { p.to_string() } else { String::new() };
         let mut out = format!("<tr><th scope=\"row\">{name}</th>");
         for equal in values.chunk_by(|(_, a), (_, b)| a == b) {

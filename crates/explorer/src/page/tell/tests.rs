@@ -91,31 +91,22 @@ fn what_is_not_what_was_sent_is_marked_and_byzantine_processes_have_no_states() 
         )
     };
     let before = [1, 1, 1, 0].map(state).to_vec();
-    let mut forged = vec![Map::new(); 4];
-    forged[0] = [(Pid::new(1), Datum::Nat(8)), (Pid::new(3), Datum::Nat(9))].into_iter().collect();
-    let round = heardof_check::Round {
-        number: 5,
-        name: "Exchange".into(),
-        heard: vec![Pid::all(4).collect(), Set::new(), Set::new(), Set::new()],
-        forged,
-        coins: vec![None; 4],
-        requests: vec![None; 4],
-        ties: vec![vec![]; 4],
-        good: true,
-        after: vec![],
-    };
-    let byzantine = [Pid::new(3)].into_iter().collect();
-    let (inputs, initially) = (vec![], before.clone());
-    let run = Counterexample {
-        n: 4,
+    let mut acts = vec![Act::default(); 4];
+    acts[0].heard = Pid::all(4).collect();
+    acts[0].forged =
+        [(Pid::new(1), Datum::Nat(8)), (Pid::new(3), Datum::Nat(9))].into_iter().collect();
+    let start = SystemData {
+        now: before.clone(),
+        first: before,
+        round: 5,
         parameters: Datum::Unit,
-        inputs,
-        initially,
-        before,
-        rounds: vec![round],
-        byzantine,
-        stuck: None,
+        kernel: Pid::all(4).collect(),
+        byzantine: [Pid::new(3)].into_iter().collect(),
     };
+    let mut run = Counterexample::new(vec![], start.clone());
+    run.path.states.push(SystemData { round: 6, ..start });
+    run.path.acts.push(acts);
+    run.rounds.push(heardof_check::counterexample::Labels { good: true, tossed: Set::new() });
     let found = Violation::new("agreement".into(), ViolationKind::Property, String::new(), run);
     let run = violation(&machine, &found).expect("no step is stuck");
 

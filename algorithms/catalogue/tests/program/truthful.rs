@@ -1,0 +1,245 @@
+//! Every sentence of a report is true, in every view: the short run violates the claim, each fact
+//! has its stated value, and the terminal, `--json`, `--html`, the playground and the explorer agree.
+
+mod page;
+mod playground;
+mod random;
+mod replay;
+mod views;
+
+use crate::files::{folder, run};
+use heardof_check::coordinators::explored_machine;
+use heardof_check::{Monitor, Options, Violation};
+use heardof_core::machine::Machine;
+use heardof_core::round::{Act, Run};
+use heardof_explorer::checking::Plan;
+use heardof_explorer::diagnosis::Diagnosis;
+use heardof_explorer::scenario::model::Model;
+use heardof_explorer::scenario::{self, import};
+use heardof_test_support::{by_tier, twins};
+use playground::source::Source;
+use replay::{Reader, Unprinted};
+use std::path::Path;
+use views::Bounds;
+
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+
+/// The designs of one command.
+const BATCH: u64 = 25;
+
+/// What has been examined, and what was wrong with it.
+#[derive(Default, Debug)]
+struct Tally {
+    violated: usize,
+    shortened: usize,
+    facts: usize,
+    faults: Vec<String>,
+}
+
+impl Tally {
+    /// Compares the views of these files in `here`, and examines their violations.
+    fn examine(&mut self, here: &Path, files: &[String], bounds: Bounds, readings: &[Unprinted]) {
+        for (file, views) in files.iter().zip(views::of(here, files, bounds)) {
+            let text = std::fs::read_to_string(here.join(file)).expect("it was written");
+            let source = Source::read(file, &text).expect("it is read");
+            let model = source.model().expect("it has one algorithm");
+
+            let (n, phases) = (bounds.n.map(|n| n..=n), bounds.phases);
+            let options = Options { n, phases, ..Plan::default().options };
+            let plan = Plan { options, ..Plan::default() };
+            let checked = plan.run((&model, None), Monitor::default(), &|_| {}, &|| true);
+            let checked = checked.expect("it is checked");
+
+            let mut faults = views.disagreements(&checked, &playground::outcome(&source, bounds));
+            for diagnosis in &checked.diagnoses {
+                faults.extend(self.falsehoods(&source, &model, diagnosis, readings));
+            }
+            self.violated += usize::from(!checked.diagnoses.is_empty());
+            let place = here.join(file);
+            self.faults
+                .extend(faults.iter().map(|it| format!("{} {bounds:?}: {it}", place.display())));
+        }
+    }
+
+    fn falsehoods(
+        &mut self,
+        source: &Source,
+        model: &Model<'_>,
+        diagnosis: &Diagnosis,
+        readings: &[Unprinted],
+    ) -> Vec<String> {
+        let explored = explored_machine(model.plain()).expect("it was checked");
+        let machine = explored.as_ref().map_or(model.plain() as &dyn Machine, |machine| machine);
+        let Diagnosis { violation, outline, reason, .. } = diagnosis;
+        if violation.run.start().now.is_empty() {
+            return vec![];
+        }
+
+        let mut faults = vec![];
+        let outline = outline.as_ref().expect("the run replays");
+        self.shortened += usize::from(outline.left_out > Some(0));
+        for unprinted in readings.iter().copied().filter(|_| outline.left_out.is_some()) {
+            let replayed = Reader { machine, violation, outline, unprinted }.replay();
+            faults.extend(replayed.err().map(|why| format!("short run, {unprinted:?}: {why}")));
+        }
+
+        let lines = reason.as_ref().map_or(vec![], |reason| reason.lines());
+        self.facts += lines.iter().filter(|line| line.starts_with('`')).count();
+        let run = import::violation(model, &source.subject(model), violation, None);
+        faults.extend(page::faults(model, run.expect("it is a scenario"), diagnosis));
+        faults
+    }
+
+    #[track_caller]
+    fn assert_true(&self) {
+        let Tally { violated, shortened, facts, faults } = self;
+        println!("{violated} violated designs, {shortened} shortened runs, {facts} facts");
+        assert!(faults.is_empty(), "{}", faults.join("\n"));
+        assert!(*shortened > violated / 4 && *facts > violated / 2, "{self:?}");
+    }
+}
+
+/// `HEARDOF_DESIGNS=2000` sets the number of violated designs.
+#[test]
+#[ignore = "slow"]
+fn the_reports_of_random_designs_are_true() {
+    let given = std::env::var("HEARDOF_DESIGNS").ok().map(|it| it.parse().expect("it is a number"));
+    let wanted = given.unwrap_or(by_tier(100, 2000));
+    let here = folder("truthful-random");
+
+    let mut tally = Tally::default();
+    let mut seeds = 0..;
+    while tally.violated < wanted {
+        let write = |seed: u64| {
+            let file = format!("d{seed}.rs");
+            std::fs::write(here.join(&file), random::design(seed)).expect("the folder is writable");
+            file
+        };
+        let files = Vec::from_iter(seeds.by_ref().take(BATCH as usize).map(write));
+        let readings = [Unprinted::DoesNotHappen, Unprinted::HappensWithoutCauses];
+        tally.examine(&here, &files, Bounds { n: Some(2), phases: Some(3) }, &readings);
+    }
+    tally.assert_true();
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_reports_of_wrong_twins_are_true() {
+    let catalogue = heardof_catalogue::registry();
+    let is_wrong =
+        |name: &str| catalogue.entries().iter().any(|it| it.name == name && it.wrong.is_some());
+    let wrong = heardof_algorithms::TEXTS.iter().filter(|(name, _)| is_wrong(name));
+    let mut all =
+        Vec::from_iter(wrong.map(|(name, text)| (format!("{name}.rs"), text.to_string())));
+    for name in twins::names("testdata").expect("it is a directory") {
+        let file = name.rsplit('/').next().filter(|file| file.ends_with("_bug.rs"));
+        all.extend(file.map(|file| (file.to_string(), twins::source(&name))));
+    }
+
+    let (here, mut tally) = (folder("truthful-twins"), Tally::default());
+    for (file, text) in all.into_iter().step_by(by_tier(12, 1)) {
+        std::fs::write(here.join(&file), text).expect("the folder is writable");
+        tally.examine(&here, &[file], Bounds::default(), &[Unprinted::DoesNotHappen]);
+    }
+    tally.assert_true();
+}
+
+/// A search takes seconds to find these runs.
+#[test]
+#[ignore = "slow"]
+fn the_reports_of_the_stored_runs_of_wrong_handlers_are_true() {
+    let mut tally = Tally::default();
+    let names = twins::names("testdata/handlers").expect("it is a directory");
+    for name in names.iter().filter(|name| name.ends_with("_bug.rs")) {
+        let source = Source::read("twin.rs", &twins::source(name)).expect("it is read");
+        let model = source.model().expect("it has one algorithm");
+        let text = Path::new(ROOT).join(name).with_extension("scenario");
+        let text = std::fs::read_to_string(text).expect("each has a scenario");
+        let stored = scenario::text::parse(&text, model.algorithm()).expect("it is a scenario");
+
+        let (machine, found) = violation_of(&model, &scenario::run::Run::new(&model, stored));
+        let diagnosis = Diagnosis::new(model.algorithm(), machine, &found, &|| true);
+        let faults = tally.falsehoods(&source, &model, &diagnosis, &[Unprinted::DoesNotHappen]);
+        tally.faults.extend(faults.iter().map(|fault| format!("{name}: {fault}")));
+        tally.violated += 1;
+    }
+    tally.assert_true();
+}
+
+/// The first violation of a claim in `run`.
+fn violation_of<'m>(
+    model: &'m Model<'_>,
+    run: &scenario::run::Run,
+) -> (&'m dyn Machine, Violation) {
+    let n = run.scenario().setup.n;
+    let input = |p| run.input(model, p).expect("the run starts from inputs");
+    let mut path = Run { inputs: heardof_core::Pid::all(n).map(input).collect(), ..Run::default() };
+
+    for frame in run.frames() {
+        path.states.push(frame.state.clone());
+        path.acts.extend(frame.round.iter().map(|round| {
+            let act = |p: usize| {
+                let heard = round.sets.heard[p].intersection(&round.sets.active);
+                let act = Act::new(heard, round.sets.coins[p], round.requests[p].clone());
+                act.with(Default::default(), round.scripts[p].clone())
+            };
+            Vec::from_iter((0..n).map(act))
+        }));
+        if let Some(name) = frame.findings.iter().find_map(|finding| finding.function.as_ref()) {
+            let machine = run.machine(model);
+            return (machine, Violation::of_run(machine, name, &path).expect("it has a start"));
+        }
+    }
+    panic!("the scenario violates nothing")
+}
+
+/// With `-n`, the playground once stopped after the default phases, where `check` went on.
+#[test]
+#[ignore = "slow"]
+fn the_playground_checks_as_the_program_does() {
+    let (here, mut tally) = (folder("truthful-playground"), Tally::default());
+    let late = include_str!("../../../../testdata/reports/late_violation.rs");
+    let text = |name: &str| heardof_algorithms::TEXTS.iter().find(|it| it.0 == name).map(|it| it.1);
+
+    for (file, text, n, phases) in [
+        ("late.rs", Some(late), Some(2), None),
+        ("late.rs", Some(late), None, None),
+        ("late.rs", Some(late), Some(2), Some(3)),
+        ("half.rs", text("otr_half"), Some(2), None),
+        ("third.rs", text("one_third_rule"), Some(3), None),
+        ("loop.rs", Some(&twins::source("testdata/designs/stuck_counter.rs")), Some(2), Some(4)),
+    ] {
+        std::fs::write(here.join(file), text.expect("it is known"))
+            .expect("the folder is writable");
+        tally.examine(&here, &[file.into()], Bounds { n, phases }, &[Unprinted::DoesNotHappen]);
+    }
+    assert_eq!((tally.faults, tally.violated), (vec![], 4));
+}
+
+/// Each design with the words that its report has, and those that it lacks.
+#[test]
+#[ignore = "slow"]
+fn a_report_shows_the_step_that_is_the_bug() {
+    let here = Path::new(ROOT).join("testdata/reports");
+    for (line, present, absent) in [
+        (
+            "equal_to_itself.rs -n 1",
+            "`p0.term as u8 as u32 == p0.term` is false: 0 != 256",
+            "left out",
+        ),
+        (
+            "helper_has_same_name.rs -n 1",
+            "`p0.applied + 1 <= p0.length + 1` is false: 4 > 2",
+            "`last",
+        ),
+        ("paused_copy.rs -n 1", "paused: true ← request true", "left out"),
+        ("two_fields_suffice.rs -n 1", "leads: true, has_lease: true ← request", "left out"),
+    ] {
+        let (code, text) = run(&here, &format!("check {line} --phases 9"), "");
+        assert!(code == Some(1) && text.contains(present) && !text.contains(absent), "{text}");
+    }
+
+    let (_, text) = run(&here, "check stale_nack.rs -n 2 --phases 11", "");
+    assert!(text.contains("links: {p0: [Nack(0)]} again"), "{text}");
+    assert_eq!(text.matches("← Append { after: 1, up_to: 1 } from p0").count(), 2, "{text}");
+}
