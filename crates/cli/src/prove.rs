@@ -139,7 +139,7 @@ fn prove_all<'a>(
     let mut found = Found {
         verdict: Verdict::Holds,
         results: vec![],
-        page: ProofPage::default(),
+        page: ProofPage::new(args.only.clone()),
         known,
         earlier: components::Verdicts::default(),
         interim,

@@ -167,14 +167,7 @@ pub(crate) fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict
                 of: format!("{}, {name}", entry.name),
                 verdict: summary(&model, &run, &report),
                 holds: report.verdict == Verdict::Holds,
-                remarks: report
-                    .findings
-                    .iter()
-                    .flat_map(|placed| {
-                        let why = run.reason(&model, placed).map_or(vec![], |it| it.lines());
-                        [run.sentence(&model, placed)].into_iter().chain(why)
-                    })
-                    .collect(),
+                remarks: remarks(&model, &run, &report),
                 reproduce: [format!("{} replay {name}", program())]
                     .into_iter()
                     .chain(args.algorithms())
@@ -194,6 +187,18 @@ pub(crate) fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict
         );
     }
     Ok(verdict)
+}
+
+/// The findings and the expected violations, each with its reason.
+fn remarks(model: &Model<'_>, run: &Run, report: &Report) -> Vec<String> {
+    let mut lines = vec![];
+    for (all, suffix) in [(&report.findings, ""), (&report.expected, ", as the scenario expects")] {
+        for placed in all {
+            lines.push(run.sentence(model, placed) + suffix);
+            lines.extend(run.remarks(model, placed));
+        }
+    }
+    lines
 }
 
 /// What precedes a finding in text, and its name in JSON.

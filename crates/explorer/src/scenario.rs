@@ -99,6 +99,9 @@ pub struct Setup {
 pub(crate) struct LateSetup {
     /// The most late messages in the run. `None`: as the algorithm declares, none or any number.
     pub(crate) bound: Option<u8>,
+    /// The bound is only the number of late messages that the run has, because its algorithm
+    /// declares none. It is not written, so that it ends when the algorithm declares them again.
+    pub(crate) is_implied: bool,
     /// The messages that can arrive late, besides those in the `#[sent]` fields of the states. It
     /// is empty unless the run has an origin.
     pub(crate) sent: BTreeSet<Sent>,
@@ -186,7 +189,25 @@ pub enum Expectation {
     Field { process: Pid, field: String, value: String },
 }
 
+impl LateSetup {
+    pub(crate) fn set_bound(&mut self, bound: Option<u8>) {
+        (self.bound, self.is_implied) = (bound, false);
+    }
+}
+
 impl Scenario {
+    /// The scenario whose implied bound fits its late messages, unless that is this one.
+    pub(crate) fn with_implied_bound(&self) -> Option<Scenario> {
+        let listed = self.late.is_implied.then(|| self.late_messages())?;
+        let bound = u8::try_from(listed).ok().filter(|count| *count > 0);
+        let late = LateSetup { bound, is_implied: bound.is_some(), sent: self.late.sent.clone() };
+        (late != self.late).then(|| Scenario { late, ..self.clone() })
+    }
+
+    pub(crate) fn late_messages(&self) -> usize {
+        self.rounds.iter().map(|round| round.late().count()).sum()
+    }
+
     /// Sets the coin of `p` in the round with this index, and how it resolves its ties and choices.
     pub fn decide(&mut self, index: usize, p: Pid, coin: bool, script: &[usize]) {
         let choices = &mut self.rounds[index];

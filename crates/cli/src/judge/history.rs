@@ -3,9 +3,10 @@
 //! Example: `linearizable: 77 calls on 1 key`.
 
 use super::{Report, failure, gaps, time_line};
-use crate::show::spinner;
+use crate::show::{program, spinner};
 use crate::{Failure, Verdict, args, explore};
 use heardof_check::scope::counted;
+use heardof_explorer::page::Page;
 use heardof_judge::history::{self, Call, Keys, Order, Outcome, Semantics, Violation};
 use heardof_judge::{File, Gap};
 use serde_json::{Value, json};
@@ -59,9 +60,6 @@ pub(crate) fn judge(
     let (verdict, last) = match &found.outcome {
         Outcome::Violated(violation) => {
             lines.extend(time_line::text(files, violation));
-            if let Some(path) = &args.html {
-                explore::write(path, time_line::html(files, violation))?;
-            }
             figures["violation"] = violation_json(files, violation);
             let place = violation.line.shown(files);
             (
@@ -78,6 +76,18 @@ pub(crate) fn judge(
         _ if compared == 0 => (Verdict::Undecided, "UNDECIDED: no answer was compared".into()),
         _ => gaps::pass("linearizable".into(), &found.gaps, args),
     };
+
+    // Every verdict replaces the page, so that an earlier one never stays.
+    if let Some(path) = &args.html {
+        let page = if let Outcome::Violated(violation) = &found.outcome {
+            time_line::html(files, violation)
+        } else {
+            let mut page = Page::new(&format!("{} judge", program()));
+            page.verdict(&args.model, &last, verdict == Verdict::Holds, &lines.join("\n"));
+            page.text()
+        };
+        explore::write(path, page)?;
+    }
     lines.push(last);
     Ok(Report { verdict, lines, figures })
 }

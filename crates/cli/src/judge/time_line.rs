@@ -2,8 +2,9 @@
 //!
 //! Example: `12–15  p3  ├──┤  write 1 → ok` is a call from line 12 to line 15.
 
+use crate::show::program;
 use heardof_check::scope::counted;
-use heardof_explorer::page::escaped;
+use heardof_explorer::page::{document, escaped};
 use heardof_judge::history::{Call, Violation};
 use heardof_judge::{File, Line};
 use std::collections::BTreeSet;
@@ -14,14 +15,13 @@ const MAX_PAGE_ROWS: usize = 500;
 /// The characters of an operation or a result that the terminal shows.
 const MAX_QUOTED: usize = 60;
 
-const STYLE: &str =
-    "body { font: 15px system-ui, sans-serif; margin: 2em; color-scheme: light dark }
-table { width: 100%; border-collapse: collapse }
-td, th { padding: .2em .6em; text-align: left; overflow-wrap: anywhere }
-.time { width: 45% }
-.bar { height: .9em; background: #4a7fb5; border-radius: .2em }
-.unknown { background: linear-gradient(to right, #4a7fb5, transparent) }
-.wrong { font-weight: bold } .wrong .bar { background: #c8402f }";
+const STYLE: &str = "table { width: 100%; table-layout: fixed }
+td, th { padding: .3em .4em; white-space: normal; overflow-wrap: anywhere }
+th:nth-child(-n + 2) { width: min(4.5em, 20vw) }
+.bar { height: .9em; margin-top: .3em; background: var(--heard); border-radius: .2em }
+.unknown { background: linear-gradient(to right, var(--heard), transparent) }
+.wrong { font-weight: bold } .wrong .bar { background: var(--bad) }
+";
 
 /// A call, with the ranks of its times among those that are shown.
 struct Row<'a> {
@@ -126,13 +126,12 @@ pub(crate) fn html(files: &[File], violation: &Violation) -> String {
         )
     };
 
-    format!(
-        "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n<title>Not \
-         linearizable</title>\n<style>{STYLE}</style>\n<h1>Not linearizable</h1>\n<p>No order \
-         explains the answer at {}: {}.</p>\n<table>\n<tr><th>lines<th>process<th \
-         class=\"time\">time<th>call\n{}</table>\n</html>\n",
+    let body = format!(
+        "<h2 class=bad>Not linearizable</h2>\n<p>No order explains the answer at {}: {}.</p>\n\
+         <table>\n<tr><th>lines<th>process<th>time<th>call\n{}</table>\n",
         escaped(&violation.line.shown(files)),
         escaped(&heading(violation, rows.len())),
         String::from_iter(rows.iter().map(row)),
-    )
+    );
+    document(&format!("{} judge", program()), STYLE, &body)
 }

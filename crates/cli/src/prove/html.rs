@@ -14,6 +14,8 @@ use std::fmt::Write;
 #[derive(Default)]
 pub(crate) struct ProofPage {
     sections: String,
+    /// The value of `--only`.
+    only: Option<String>,
 }
 
 const STYLE: &str = "code,.f{font-family:monospace;white-space:pre-wrap}summary{cursor:pointer;\
@@ -23,6 +25,10 @@ const STYLE: &str = "code,.f{font-family:monospace;white-space:pre-wrap}summary{
                      var(--dim)}li{margin:.4em 0}";
 
 impl ProofPage {
+    pub(crate) fn new(only: Option<String>) -> ProofPage {
+        ProofPage { sections: String::new(), only }
+    }
+
     /// Adds an algorithm. `explanations` go with the proofs.
     pub(crate) fn algorithm(
         &mut self,
@@ -36,6 +42,17 @@ impl ProofPage {
         let head =
             format!("{} conditions, {proved} proved for every n ({seconds:.2} s)", judged.len());
         self.add(format_args!("<h2>{}</h2>\n<p>{head}</p>\n", escaped(name)));
+        for open in judged.iter().filter(|it| !it.is_proved() && !it.is_superseded) {
+            let (verdict, name) = (open.shown_word().to_lowercase(), escaped(&open.proof.name));
+            let class = if open.lacks_run() { "unknown" } else { &verdict };
+            self.add(format_args!("<p class={class}>{verdict}: <code>{name}</code></p>\n"));
+        }
+        if let Some(only) = self.only.as_deref().map(escaped) {
+            self.add(format_args!(
+                "<p class=unknown>skipped: all conditions that <code>--only {only}</code> does not \
+                 select</p>\n"
+            ));
+        }
         for p in &problem.assumed {
             self.add(format_args!("<p>assumed of the network: {}</p>\n", escaped(p)));
         }
@@ -77,6 +94,12 @@ impl ProofPage {
         for line in super::cross_check::lines(judgement.cross_check) {
             self.add(format_args!("<p>{}</p>\n", escaped(&line)));
         }
+    }
+
+    /// Adds what is known at the time limit.
+    pub(crate) fn unfinished(&mut self, verdict: &str, text: &str) {
+        self.add(format_args!("<h2 class=unknown>{}</h2>\n", escaped(verdict)));
+        self.preformatted(text);
     }
 
     /// Adds a part of the printed report, unless it is empty.

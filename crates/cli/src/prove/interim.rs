@@ -8,6 +8,7 @@
 //!
 //! A valid condition counts as proved only in the report, so the time limit never gives exit code 0.
 
+use super::html::ProofPage;
 use crate::brief::fitted;
 use crate::show::{json, now};
 use crate::stage::{self, Style};
@@ -16,6 +17,7 @@ use heardof_prove::condition::Problem;
 use heardof_prove::prove::{self, Proof};
 use heardof_prove::requirement::{Outcome, Requirements, Status};
 use serde_json::{Value, json};
+use std::path::PathBuf;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -32,6 +34,8 @@ pub(crate) struct Interim {
     start: Instant,
     limit: Option<Duration>,
     style: Style,
+    /// The file of `--html`.
+    page: Option<PathBuf>,
 }
 
 struct Known {
@@ -40,6 +44,8 @@ struct Known {
     /// The objects of the others in `--json`, and their verdict.
     reports: Vec<Value>,
     verdict: Verdict,
+    /// A line for each of them.
+    finished: String,
 }
 
 struct Tally {
@@ -59,8 +65,19 @@ enum Answer {
 
 impl Interim {
     pub(crate) fn new(args: &args::Prove) -> Interim {
-        let known = Known { open: vec![], reports: vec![], verdict: Verdict::Holds };
-        Interim { known: known.into(), start: now(), limit: args.time_limit, style: args.style() }
+        let known = Known {
+            open: vec![],
+            reports: vec![],
+            verdict: Verdict::Holds,
+            finished: String::new(),
+        };
+        Interim {
+            known: known.into(),
+            start: now(),
+            limit: args.time_limit,
+            style: args.style(),
+            page: args.html.clone(),
+        }
     }
 
     /// `None` without a time limit.
@@ -135,6 +152,7 @@ impl Interim {
         }
         known.reports.extend(report.filter(|_| self.limit.is_some()).cloned());
         known.verdict = known.verdict.and(verdict);
+        known.finished += &format!("{algorithm}: finished, {}\n", verdict.word());
     }
 
     fn lock(&self) -> MutexGuard<'_, Known> {
@@ -149,6 +167,15 @@ impl Interim {
         let verdict = known.verdict.and(Verdict::Undecided).and(Verdict::of(!has_counterexample));
 
         let seconds = self.start.elapsed().as_secs_f64();
+        if let Some(path) = &self.page {
+            let mut page = ProofPage::default();
+            let open = String::from_iter(known.open.iter().map(Tally::text));
+            page.unfinished("Not proved: the time limit was reached", &(open + &known.finished));
+            if let Err(error) = std::fs::write(path, page.text()) {
+                eprintln!("error: {}: {error}; it was not written", path.display());
+            }
+        }
+
         if self.style == Style::Json {
             let unfinished = Vec::from_iter(known.open.iter().map(Tally::json));
             let fields = json!({ "algorithms": known.reports, "unfinished": unfinished });

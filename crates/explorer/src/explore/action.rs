@@ -64,6 +64,8 @@ pub enum FocusEdit {
     Select { p: usize },
     /// Replaces or appends an expression. An empty value removes it.
     Watch { index: usize, value: String },
+    /// Removes an expression. Its index may have changed since the click.
+    Unwatch { text: String },
 }
 
 /// A change to the choices of a round. An empty value removes a choice.

@@ -154,7 +154,7 @@ fn edited(
             let script: Result<Vec<usize>, _> = value.split_whitespace().map(str::parse).collect();
             choices.pick(process(*p, n)?, &script.map_err(|_| "expected numbers")?);
         }
-        RoundEdit::Reset => choices = Choices::default(),
+        RoundEdit::Reset => choices = Choices { expected: choices.expected, ..Choices::default() },
     }
     // With another mailbox, a process has other ties.
     let after = &choices.links;
@@ -228,7 +228,7 @@ pub(crate) fn setup(
             }
         }
         SetupEdit::MaxLate { value } if value.is_empty() => {
-            scenario.late.bound = None;
+            scenario.late.set_bound(None);
             // In the text of the run, a remaining statement would allow its own late message.
             for choices in scenario.rounds.iter_mut().filter(|_| !has_late_messages(algorithm)) {
                 choices.links.retain(|_, link| link.earlier().is_none());
@@ -237,7 +237,7 @@ pub(crate) fn setup(
         SetupEdit::MaxLate { value } => {
             let max_late = Some(crate::arguments::late_messages(value)?);
             model.extended(max_late).map_err(|refusal| refusal.message.clone())?;
-            scenario.late.bound = max_late;
+            scenario.late.set_bound(max_late);
         }
         SetupEdit::Coordinator { phase, value } => {
             let index = value

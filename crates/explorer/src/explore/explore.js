@@ -6,6 +6,9 @@ let queue = Promise.resolve()
 let waiting = 0
 let version = null
 let isRendering = false
+// The round of the diagram that the user has clicked. It keeps its place in the window.
+let anchor = null
+let isPointing = false
 
 const fragment = () => location.hash.slice(1)
 const runOf = url => url.replace(/(&process=\d+)?&at=\d+$/, '')
@@ -27,6 +30,7 @@ function send(action) {
   queue = queue.then(() => perform(action)).catch(error => say(error.message)).then(() => {
     waiting -= 1
     page.ariaBusy = String(waiting > 0)
+    if (waiting === 0) anchor = null
   })
 }
 
@@ -65,7 +69,7 @@ function receive(action, url, reply) {
 function render(html) {
   const [focused, isOpen] = [document.activeElement, byId('findings')?.open]
   const [key, wasInGrid] = [focused?.dataset.act ?? focused?.dataset.local, focused?.closest('.matrix')]
-  const [lastScroll, lastRound] = [byId('diagram')?.scrollTop, byId('diagram')?.dataset.at]
+  const [lastScroll, lastRound, lastTop] = [byId('now')?.scrollTop, byId('diagram')?.dataset.at, topOf(anchor)]
   isRendering = true
   page.innerHTML = html
   isRendering = false
@@ -77,14 +81,19 @@ function render(html) {
   if (same?.matches('input') && focused.matches('input')) keepTyping(focused, same)
   page.querySelectorAll('.values').forEach(values => centre(values, values.querySelector('[aria-pressed=true]')))
   centre(page.querySelector('.timeline'), page.querySelector('[aria-current]'))
+  byId('now')?.scrollTo(0, lastScroll)
   const diagram = byId('diagram')
   if (!diagram) return
-  const round = diagram.querySelector(`[data-round="${Number(diagram.dataset.first) + Number(diagram.dataset.at) - 1}"]`)
+  const round = rowOf(Number(diagram.dataset.first) + Number(diagram.dataset.at) - 1)
   round?.classList.add('current')
-  // The current round stands at the bottom, below those that have led to it.
-  if (diagram.dataset.at === lastRound) diagram.scrollTop = lastScroll
-  else if (round) diagram.scrollTop = round.offsetTop + round.offsetHeight - diagram.clientHeight + 60
+  // Only beside the diagram does the round stay in view while the page scrolls.
+  const isBeside = getComputedStyle(byId('now')).display !== 'contents'
+  if (anchor !== null) scrollBy(0, topOf(anchor) - lastTop)
+  else if (isBeside && lastRound && diagram.dataset.at !== lastRound) round?.scrollIntoView({ block: 'nearest' })
 }
+
+const rowOf = round => page.querySelector(`#diagram [data-round="${round}"]`)
+const topOf = round => rowOf(round)?.getBoundingClientRect().top
 
 // An answer replaces the field that the user has entered meanwhile. The new one takes over its unsent text and its selection.
 function keepTyping(old, field) {
@@ -128,12 +137,16 @@ const local = {
 
 document.addEventListener('click', event => {
   const [button, round, branch] = ['button', '[data-round]', '#branches a'].map(selector => event.target.closest(selector))
-  if (button?.ariaDisabled === 'true') return
+  // The arrow keys step through the run after a click. Only the keyboard leaves the focus in the grid.
+  if (event.detail > 0) button?.blur()
+  // The second half of a double click may hit the button that has moved up.
+  if (button?.ariaDisabled === 'true' || (event.detail > 1 && button?.hasAttribute('data-once'))) return
   if (button?.dataset.local) return local[button.dataset.local]()
   if (button?.dataset.act) {
     const action = JSON.parse(button.dataset.act)
     send(button.dataset.field ? { ...action, value: byId(button.dataset.field).value } : action)
   } else if (round) {
+    anchor = round.dataset.round
     send({ do: 'go', at: Number(round.dataset.round) - Number(byId('diagram').dataset.first) + 1 })
     const link = event.target.dataset.link?.split(' ').map(Number)
     if (link) send({ do: 'toggle', from: link[0], to: link[1] })
@@ -147,6 +160,7 @@ document.addEventListener('click', event => {
 // A field that loses the focus to a click sends its value first. The answer waits for the click, which it would otherwise swallow.
 let released = Promise.resolve()
 document.addEventListener('pointerdown', event => {
+  isPointing = true
   if (!event.target.closest('button')) return
   released = new Promise(resolve => ['pointerup', 'pointercancel'].forEach(name => addEventListener(name, () => setTimeout(resolve), { once: true })))
 })
@@ -165,6 +179,7 @@ document.addEventListener('focusout', ({ target }) => target.matches('input') &&
 
 document.addEventListener('change', async ({ target }) => {
   commit(target)
+  if (isPointing && target.matches('select')) target.blur()
   if (target.id === 'file' && target.files.length) byId('text').value = await target.files[0].text()
 })
 
@@ -180,6 +195,7 @@ function moveInGrid(cell, [right, down]) {
 }
 
 document.addEventListener('keydown', event => {
+  isPointing = false
   if (event.ctrlKey || event.metaKey || event.altKey || event.target.isContentEditable || document.querySelector('dialog[open]')) return
   if (event.key === 'Escape') return event.target.blur()
   if (event.key === 'Enter' && !event.isComposing && event.target.matches('input')) return commit(event.target)

@@ -41,6 +41,10 @@ impl Inspector {
     pub(crate) fn edit(&mut self, edit: &FocusEdit) -> Result<(), String> {
         let (index, text) = match edit {
             FocusEdit::Watch { index, value } => (*index, value.replace(char::is_control, " ")),
+            FocusEdit::Unwatch { text } => {
+                self.focus.expressions.retain(|known| known != text);
+                return Ok(());
+            }
             FocusEdit::Select { p } => {
                 self.focus.process = Some(*p);
                 return Ok(());
@@ -69,7 +73,9 @@ impl Inspector {
         self.target = target;
 
         for text in &self.focus.expressions {
-            let compile = || Expression::compile(model.algorithm(), run.machine(model), scenario.setup.n, text);
+            let compile = || {
+                Expression::compile(model.algorithm(), run.machine(model), scenario.setup.n, text)
+            };
             self.compiled.entry(text.clone()).or_insert_with(compile);
         }
     }

@@ -71,7 +71,7 @@ impl Current {
 
     /// The frame to show first: where the verdict is decided, or else the last.
     fn highlight(&self, model: &Model<'_>) -> usize {
-        self.run.report(model).cause().and_then(|(frame, _)| *frame).unwrap_or(self.last())
+        self.run.report(model).headline().and_then(|(frame, _)| *frame).unwrap_or(self.last())
     }
 
     fn last(&self) -> usize {
@@ -160,6 +160,10 @@ impl<'a> Session<'a> {
             }
         };
         let result = self.act(&action, &mut at, &mut reply, &mut notices);
+        // The URL does not have a bound that follows from the late messages of its run.
+        let edited = self.current.as_ref().and_then(|it| it.run.scenario().with_implied_bound());
+        edited.into_iter().for_each(|scenario| self.replace(scenario));
+
         let Some(current) = &self.current else {
             let text = if let Action::Load { value } = action { value } else { recovered(&url) };
             return Reply {
@@ -232,7 +236,7 @@ impl<'a> Session<'a> {
         let run =
             &self.current.as_ref().filter(|current| at < current.run.scenario().rounds.len())?.run;
         let report = run.report(&self.model);
-        let outcome = match report.cause().map(|(_, cause)| &cause.function) {
+        let outcome = match report.headline().map(|(_, cause)| &cause.function) {
             None => "no violation".into(),
             Some(_) if report.verdict == Verdict::Undecided => "undecided".into(),
             Some(function) => format!("✗ {}", function.as_deref().unwrap_or("fails")),

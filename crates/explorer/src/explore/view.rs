@@ -14,7 +14,6 @@ mod tables;
 use super::action::Action;
 use super::inspector::Inspector;
 use crate::Verdict;
-use crate::diagnosis::Reason;
 use crate::page::sequence::Sequence;
 use crate::page::{escaped, prose};
 use crate::scenario::Choices;
@@ -24,6 +23,8 @@ use crate::scenario::findings::Kind;
 use crate::scenario::model::Model;
 use crate::scenario::run::{Placed, Report, Run};
 use heardof_check::scope::counted;
+use heardof_core::ir::schedule;
+use heardof_core::{Pid, Sort, coverage, roles};
 use markup::{act, button};
 
 /// How many rounds before and after the current one the timeline has.
@@ -66,20 +67,27 @@ pub(crate) fn page(
             "Save the run in the trace format of Apalache and Quint",
         ),
     ];
-    let notices = notices.iter().map(|notice| match notice {
-        Notice::Remark(text) => format!("<p class=\"notice\" role=\"status\">{}</p>", prose(text)),
-        Notice::Refusal(text) => format!(
-            "<p class=\"notice refusal\" role=\"alert\">Nothing was changed: {}</p>",
-            prose(text)
-        ),
-    });
+    let (mut remarks, mut refusals) = (String::new(), String::new());
+    for notice in notices.iter().chain(&missing_roles(model, run)) {
+        match notice {
+            Notice::Remark(text) => {
+                remarks += &format!("<p class=\"notice\" role=\"status\">{}</p>", prose(text))
+            }
+            Notice::Refusal(text) => {
+                refusals += &format!(
+                    "<p class=\"notice refusal\" role=\"alert\">Nothing was changed: {}</p>",
+                    prose(text)
+                )
+            }
+        }
+    }
+
     let frame = run.frames().get(at);
     let main = if at == 0 { setup::form(model, run) } else { grid::round(model, run, at) };
     let rest = frame.map(|frame| {
         [
             tables::specification(run.machine(model).algorithm(), frame),
             tables::operations(model, run.machine(model), &run.frames()[..=at]).unwrap_or_default(),
-            diagram(model, run, &report, at),
             expressions::panel(model, run, at, inspector),
             source::panel(model, run, at, inspector).unwrap_or_default(),
             tables::states(model, run, at),
@@ -87,14 +95,30 @@ pub(crate) fn page(
         .concat()
     });
     format!(
-        "{}<div class=\"controls\">{}{}</div>{}{}<div class=\"panels\">{main}{}</div>",
+        "{}<div class=\"controls\">{}{}</div>{refusals}<div class=\"frame\"><div \
+         class=\"panels\"><div id=\"now\">{}{remarks}{main}{}</div>{}</div></div>",
         header(&scenario.subject, &facts.join(", "), &files.concat()),
         toolbar(run, at),
         timeline(model, run, &report, at),
         verdict(model, run, &report),
-        notices.collect::<String>(),
         rest.unwrap_or_default(),
+        frame.map(|_| diagram(model, run, &report, at)).unwrap_or_default(),
     )
+}
+
+/// Without a process of some role, a run may do nothing.
+fn missing_roles(model: &Model<'_>, run: &Run) -> Option<Notice> {
+    let (_, sort) = roles::parameter(schedule::given_sort(model.algorithm()))?;
+    let Sort::Enum(_, variants) = sort.as_roles()? else { return None };
+    let first = &run.frames().first()?.state;
+
+    let is_filled = |role: &str| {
+        Pid::all(first.now.len()).any(|p| coverage::has_role(&first.parameters, p, role))
+    };
+    let missing = variants.iter().filter(|(role, _)| !is_filled(role));
+    let missing = Vec::from_iter(missing.map(|(role, _)| format!("`{role}`"))).join(" or ");
+    let text = format!("No process has the role {missing}. The setup assigns the roles.");
+    (!missing.is_empty()).then_some(Notice::Remark(text))
 }
 
 /// The page while the source of the algorithm cannot be read.
@@ -216,6 +240,7 @@ fn timeline(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String 
         let worst = report
             .findings
             .iter()
+            .chain(&report.expected)
             .filter(|(place, _)| *place == Some(frame))
             .map(|(_, found)| found.kind.verdict());
         let class = worst.fold(Verdict::Holds, Verdict::and).word();
@@ -268,22 +293,38 @@ fn timeline(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String 
 
 /// The verdict on the whole run, and its other findings.
 fn verdict(model: &Model<'_>, run: &Run, report: &Report) -> String {
+    let link = |frame: usize| {
+        format!(
+            " <button class=\"link\" {}>{}</button>",
+            act(&Action::Go { at: frame }),
+            escaped(&run.place(model, frame))
+        )
+    };
     let line = |(frame, finding): &Placed| {
-        let link = |frame: usize| {
-            format!(
-                " <button class=\"link\" {}>{}</button>",
-                act(&Action::Go { at: frame }),
-                escaped(&run.place(model, frame))
-            )
+        // The checker adds the expectation of a goal, so the user need not know it.
+        let text = match (&finding.function, finding.kind) {
+            (Some(name), Kind::Unmet) => format!("`{name}` does not hold"),
+            _ => finding.text.clone(),
         };
-        format!("{}{}", prose(&finding.text), frame.map(link).unwrap_or_default())
+        format!("{}{}", prose(&text), frame.map(link).unwrap_or_default())
     };
+
     let rounds = counted(run.frames().len().saturating_sub(1), "round");
-    let headline = match (report.cause(), report.verdict) {
-        (None, _) => format!("✓ No violation in this run of {rounds}"),
-        (Some(cause), Verdict::Violated) => format!("✗ {}", line(cause)),
-        (Some(cause), _) => format!("No verdict: {}", line(cause)),
+    let (tone, mut headline) = match (report.headline(), report.verdict) {
+        (None, verdict) => (verdict, format!("✓ No violation in this run of {rounds}")),
+        (Some(cause), Verdict::Violated) => (Verdict::Violated, format!("✗ {}", line(cause))),
+        (Some(cause), Verdict::Undecided) => {
+            (Verdict::Undecided, format!("No verdict: {}", line(cause)))
+        }
+        (Some(expected), Verdict::Holds) => {
+            (Verdict::Violated, format!("✗ {}, as the scenario expects", line(expected)))
+        }
     };
+    if let Some(frame) = run.loop_frame(model) {
+        let first = run.scenario().setup.first_round() + frame;
+        headline += &format!("; the run repeats for ever from round {first}");
+    }
+
     let others: Vec<&Placed> =
         report.findings.iter().filter(|found| Some(*found) != report.cause()).collect();
     let item = |found: &&Placed| {
@@ -301,13 +342,12 @@ fn verdict(model: &Model<'_>, run: &Run, report: &Report) -> String {
         counted(others.len(), noun)
     );
     let details = if others.is_empty() { "" } else { &details };
-    let reason = report.cause().and_then(|cause| run.reason(model, cause));
-    let why = reason.iter().flat_map(Reason::lines);
+    let why = report.headline().into_iter().flat_map(|placed| run.remarks(model, placed));
     let why = String::from_iter(why.map(|line| format!("<p class=\"why\">{}</p>", prose(&line))));
     format!(
         "<div id=\"verdict\" class=\"verdict {}\" \
          role=\"status\"><span>{headline}</span>{details}{why}</div>",
-        report.verdict.word()
+        tone.word()
     )
 }
 
@@ -319,6 +359,13 @@ fn diagram(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
     let shown = before..frames.min(before + DIAGRAM_ROUNDS + 1);
     let first = run.scenario().setup.first_round();
 
+    let part = match shown.len() < frames {
+        true => {
+            format!(": rounds {} to {} of {}", first + before, first + shown.end - 2, frames - 1)
+        }
+        false => String::new(),
+    };
+
     let picture = drawn(model, run, report, shown);
     let sequence = Sequence {
         run: &picture,
@@ -329,7 +376,7 @@ fn diagram(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
     let phases = if html.contains('φ') { " <code>φ2</code> means phase 2." } else { "" };
 
     format!(
-        "<section class=\"diagram\"><h2>Run</h2><div id=\"diagram\" data-first=\"{first}\" \
+        "<section class=\"diagram\"><h2>Run{part}</h2><div id=\"diagram\" data-first=\"{first}\" \
          data-at=\"{at}\">{html}</div><p class=\"hint\">A message goes from the dot to each \
          arrowhead or ring, and is lost at a cross. Click one of these to change that.{phases}</p>\
          </section>"

@@ -20,6 +20,11 @@ function choose(story, round) {
     }
   }
   history.replaceState(null, '', round === null ? '#' + story.id : `#${story.id}.${round}`)
+}
+
+// A round that the user has not clicked may be out of sight.
+function reveal(story, round) {
+  choose(story, round)
   story.querySelector('.on')?.scrollIntoView({ block: 'nearest' })
 }
 
@@ -35,7 +40,7 @@ document.addEventListener('keydown', event => {
   if (!step) return
   const all = rounds(at)
   const next = chosen === null ? (step > 0 ? 0 : all.length - 1) : all.indexOf(chosen) + step
-  if (next in all) choose(at, all[next])
+  if (next in all) reveal(at, all[next])
   event.preventDefault()
 })
 
@@ -57,4 +62,4 @@ for (const story of stories) {
 
 const asked = location.hash.match(/^#(s\d+)\.(\d+)$/)
 const story = asked && stories.find(story => story.id === asked[1])
-if (story && rounds(story).includes(Number(asked[2]))) choose(story, Number(asked[2]))
+if (story && rounds(story).includes(Number(asked[2]))) reveal(story, Number(asked[2]))

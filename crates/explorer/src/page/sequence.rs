@@ -58,8 +58,7 @@ impl Sequence<'_> {
         let mut next = run.rounds.first().map_or(0, |round| round.number);
         for (k, round) in run.rounds.iter().enumerate() {
             if round.number > std::mem::replace(&mut next, round.number + 1) {
-                out +=
-                    &self.row("", "…", "<p class=\"centre\">rounds are left out</p>", &|_| vec![]);
+                out += &self.row("", "…", "<p class=\"gap\">rounds are left out</p>", &|_| vec![]);
             }
             if self.first.is_none_or(|first| round.number >= first) {
                 let lines = |p: usize| cards.round_lines(k, p, self.outboxes);
@@ -172,15 +171,13 @@ impl Sequence<'_> {
         };
         let ends = || receivers.iter().map(|(to, _)| *to).chain([from]);
         let twice_middle = ends().min().unwrap_or(from) + ends().max().unwrap_or(from) + 1;
-        let side = match twice_middle * 5 / (2 * self.run.processes.len()) {
-            0 | 1 => "left",
-            2 => "centre",
-            _ => "right",
-        };
+        let left = 50.0 * twice_middle as f64 / self.run.processes.len() as f64;
+        // The two gaps shrink in proportion, so the label always covers the middle of its arrow.
         format!(
-            "<div class=\"{class}\"><p class=\"{side}\"><span>{}{note}</span></p><svg \
-             height=\"16\">{parts}</svg></div>",
-            escaped(&cut(&message.text, MAX_CHARS))
+            "<div class=\"{class}\"><p><svg width=\"{left:.1}%\" height=\"0\"></svg><span>{}{note}</span>\
+             <svg width=\"{:.1}%\" height=\"0\"></svg></p><svg height=\"16\">{parts}</svg></div>",
+            escaped(&cut(&message.text, MAX_CHARS)),
+            100.0 - left
         )
     }
 

@@ -172,7 +172,9 @@ pub struct Mark {
 impl Mark {
     /// The rounds from `first` on repeat for ever.
     pub(crate) fn of_loop(first: usize) -> Mark {
-        Mark { after: first, process: None, says: "↻ the following rounds repeat for ever".into() }
+        Mark {
+            after: first, process: None, says: "↻ the following rounds repeat for ever".into()
+        }
     }
 }
 

@@ -41,18 +41,20 @@ pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>
         name: model.round(round.sets.round).name.clone(),
         phase: round.sets.round / algorithm.rounds.len(),
         coordinator: Some(round.coordinator.index()).filter(|p| model.has_coordinator && *p < n),
-        good: false,
+        good: run.is_in_good_phase(model, round.sets.round - first.state.round + 1),
         steps: Pid::all(n)
             .map(|p| step(model, run, round.sets.round - first.state.round, round, p))
             .collect(),
     };
     // One mark for each round: the labels of several would overlap.
     let mut marks: Vec<Mark> = vec![];
-    for (frame, finding) in report
-        .findings
-        .iter()
-        .filter(|(_, finding)| matches!(finding.kind, Kind::Violation | Kind::Outside))
-    {
+    let mut findings = Vec::from_iter(report.findings.iter().chain(&report.expected));
+    findings.retain(|(_, it)| {
+        matches!(it.kind, Kind::Violation | Kind::Outside)
+            || it.function.is_some() && it.kind == Kind::Unmet
+    });
+    findings.sort_by_key(|(frame, _)| *frame);
+    for (frame, finding) in findings {
         let Some(after) = frame.map(|frame| first.state.round + frame) else { continue };
         let name = finding.function.as_deref().unwrap_or(if finding.kind == Kind::Outside {
             "too many faults"
@@ -65,6 +67,8 @@ pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>
             says: format!("✗ {name}"),
         }));
     }
+    marks.extend(run.loop_frame(model).map(|frame| Mark::of_loop(first.state.round + frame)));
+
     story::Run {
         fields: algorithm.fields.iter().map(Field::from).collect(),
         processes: Pid::all(n).map(process).collect(),

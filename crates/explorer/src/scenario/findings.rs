@@ -15,7 +15,7 @@ use heardof_core::system::SystemData;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Finding {
     pub kind: Kind,
-    /// The function of the specification that it is about.
+    /// The function of the specification that is false, or has no result.
     pub function: Option<String>,
     pub text: String,
 }
@@ -258,13 +258,12 @@ impl<'a> Point<'a> {
             }
         };
         if expected {
-            Ok(())
-        } else {
-            Err(Finding::new(
-                Kind::Unmet,
-                format!("`{expectation}` is not met: the value is {found}"),
-            ))
+            return Ok(());
         }
+
+        let text = format!("`{expectation}` is not met: the value is {found}");
+        let function = if let Expectation::Holds(name) = expectation { Some(name) } else { None };
+        Err(Finding { function: function.cloned(), ..Finding::new(Kind::Unmet, text) })
     }
 }
 

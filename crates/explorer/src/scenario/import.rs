@@ -406,7 +406,7 @@ pub fn witness(
     } else {
         let sent = hidden_messages(model.machine(&Setup::default(), None).algorithm(), state);
         let setup = Setup { coordinators, ..assuming(state) };
-        begin_with_late(model, subject, setup, LateSetup { bound: None, sent })?
+        begin_with_late(model, subject, setup, LateSetup { sent, ..LateSetup::default() })?
     };
     if !witness.round.is_empty() {
         let choices = choices(model, &run, &unpacked(model, state.round, witness.round.clone()));

@@ -11,8 +11,8 @@ use super::text::address;
 use super::{Choices, Expectation, Scenario, Subject};
 use crate::Verdict;
 use crate::diagnosis::Reason;
-use heardof_core::ir::Speaks;
-use heardof_core::ir::SpecKind;
+use crate::diagnosis::notes::premise_note;
+use heardof_core::ir::{Algorithm, Speaks, SpecKind};
 use heardof_core::machine::{self, Machine};
 use heardof_core::{Datum, Pid};
 use std::collections::BTreeSet;
@@ -33,6 +33,8 @@ pub struct Report {
     pub verdict: Verdict,
     /// In the order of the run. Of the findings about one function it has the first.
     pub findings: Vec<Placed>,
+    /// The violations that the scenario expects. They do not fail it.
+    pub expected: Vec<Placed>,
     /// How many properties, invariants and lemmas were evaluated.
     pub claims: usize,
     pub expectations: usize,
@@ -76,12 +78,16 @@ impl Run {
     /// Lets the run have at most `count` late messages, whatever its algorithm declares.
     pub fn allow_late_messages(&mut self, model: &Model<'_>, count: u8) {
         let mut scenario = self.scenario.clone();
-        scenario.late.bound = Some(count);
+        scenario.late.set_bound(Some(count));
         self.replace(model, scenario);
     }
 
     /// Makes the run of a violation of liveness expect that claim at its end, and repeat its loop.
-    pub(super) fn expect_liveness(&mut self, model: &Model<'_>, violation: &heardof_check::Violation) {
+    pub(super) fn expect_liveness(
+        &mut self,
+        model: &Model<'_>,
+        violation: &heardof_check::Violation,
+    ) {
         let mut scenario = self.scenario.clone();
         let last = scenario.rounds.last_mut();
         let expected = last.map_or(&mut scenario.setup.expected, |last| &mut last.expected);
@@ -163,9 +169,10 @@ impl Run {
         self.frames().iter().any(|frame| frame.values[spec].is_some())
     }
 
-    /// The findings of the frames, without expected violations and without those after a broken
-    /// assumption.
-    fn findings(&self) -> Vec<Placed> {
+    /// The findings of the frames, without the violations after a broken assumption; and apart from
+    /// them the expected violations.
+    fn findings(&self) -> (Vec<Placed>, Vec<Placed>) {
+        let mut expected = vec![];
         let mut all: Vec<Placed> = self
             .frames
             .as_ref()
@@ -181,19 +188,21 @@ impl Run {
                     .any(|e| matches!(e, Expectation::Violated(is) if is == name))
             };
             for finding in &frame.findings {
-                let is_new = finding
-                    .function
-                    .as_ref()
-                    .is_none_or(|name| reported.insert(name) && !is_expected(name));
-                if is_new && !(is_outside && finding.kind == Kind::Violation) {
+                let name = finding.function.as_ref().filter(|_| finding.kind != Kind::Unmet);
+                let is_first = name.is_none_or(|name| reported.insert(name));
+                let is_new = is_first && !name.is_some_and(is_expected);
+                let is_violation = finding.kind == Kind::Violation;
+                if is_new && !(is_outside && is_violation) {
                     all.push((Some(index), finding.clone()));
+                } else if is_first && !is_new && is_violation {
+                    expected.push((Some(index), finding.clone()));
                 }
                 // A scenario that expects a broken assumption shows what happens without it, so its
                 // violations count.
                 is_outside |= is_new && finding.kind == Kind::Outside;
             }
         }
-        all
+        (all, expected)
     }
 
     /// Whether `expect always name` applies and is met.
@@ -212,7 +221,7 @@ impl Run {
         let has_finding = self.frames()[index]
             .findings
             .iter()
-            .any(|finding| finding.function.as_deref() == Some(name));
+            .any(|it| it.kind != Kind::Unmet && it.function.as_deref() == Some(name));
         let is_excused = self.expected(index).contains(&Expectation::Violated(name.into()));
         (!has_finding || is_excused).then(|| {
             (Some(index), Finding::new(Kind::Unmet, format!("`expect always {name}` is not met")))
@@ -220,7 +229,7 @@ impl Run {
     }
 
     pub fn report(&self, model: &Model<'_>) -> Report {
-        let mut findings = self.findings();
+        let (mut findings, expected) = self.findings();
         findings.extend(
             self.scenario
                 .always
@@ -246,7 +255,7 @@ impl Run {
         let verdict = findings
             .iter()
             .fold(Verdict::Holds, |verdict, (_, finding)| verdict.and(finding.kind.verdict()));
-        Report { verdict, findings, claims, expectations }
+        Report { verdict, findings, expected, claims, expectations }
     }
 
     /// `in round 7 (phase 1 Append)`
@@ -260,9 +269,10 @@ impl Run {
     }
 
     /// Why the claim of a finding is false.
-    pub fn reason(&self, model: &Model<'_>, (frame, finding): &Placed) -> Option<Reason> {
+    fn reason(&self, model: &Model<'_>, (frame, finding): &Placed) -> Option<Reason> {
         let machine = self.machine(model);
-        let name = finding.function.as_ref().filter(|_| finding.kind == Kind::Violation)?;
+        let name =
+            finding.function.as_ref().filter(|_| finding.kind.verdict() == Verdict::Violated)?;
         let spec = machine.algorithm().specs.iter().position(|spec| spec.name == *name)?;
 
         let subject = match (machine.algorithm().specs[spec].speaks, &self.frames()[..=(*frame)?]) {
@@ -271,6 +281,47 @@ impl Run {
             _ => return None,
         };
         Reason::new(model.algorithm(), machine, spec, subject)
+    }
+
+    /// What the views say below a finding: its reason, and what it does not mean.
+    pub fn remarks(&self, model: &Model<'_>, placed @ (frame, finding): &Placed) -> Vec<String> {
+        let algorithm = self.machine(model).algorithm();
+        let premise = || {
+            let (spec, frames) = (algorithm.linearizable()?, self.frames().get(1..=(*frame)?)?);
+            let note = premise_note(algorithm, finding.function.as_ref()?)?;
+            frames
+                .iter()
+                .all(|it| it.values[spec] == Some(Ok(true)))
+                .then(|| format!("note: {note}"))
+        };
+        self.reason(model, placed).iter().flat_map(Reason::lines).chain(premise()).collect()
+    }
+
+    /// Whether the round that leads to `frame` is in a whole phase that satisfies the `#[liveness]`
+    /// predicates of some stage.
+    pub(crate) fn is_in_good_phase(&self, model: &Model<'_>, frame: usize) -> bool {
+        let Algorithm { specs, rounds, .. } = self.machine(model).algorithm();
+        let place = (self.scenario.setup.first_round() + frame - 1) % rounds.len();
+        let first = frame.checked_sub(place).filter(|first| *first > 0);
+        let Some(phase) = first.and_then(|it| self.frames().get(it..it + rounds.len())) else {
+            return false;
+        };
+
+        let admits = |stage: usize| {
+            phase.iter().zip(rounds).all(|(frame, round)| {
+                let values = specs.iter().zip(&frame.values);
+                let mut due = values.filter(|(spec, _)| spec.kind.constrains(stage, &round.name));
+                due.all(|(_, value)| value.as_ref().is_none_or(|value| *value == Ok(true)))
+            })
+        };
+        let stages = specs.iter().filter_map(|spec| match spec.kind {
+            SpecKind::Liveness { stage, .. } if !spec.kind.is_eventually_always() => {
+                stage.or(Some(1))
+            }
+            SpecKind::Liveness { .. } => Some(1),
+            _ => None,
+        });
+        BTreeSet::from_iter(stages).into_iter().any(admits)
     }
 
     /// A finding with its place.
@@ -341,6 +392,11 @@ impl Kind {
 }
 
 impl Report {
+    /// What heads a page: the cause of the verdict, or else an expected violation.
+    pub fn headline(&self) -> Option<&Placed> {
+        self.cause().or(self.expected.first())
+    }
+
     /// The first finding that causes the verdict.
     pub fn cause(&self) -> Option<&Placed> {
         self.findings.iter().find(|(_, finding)| {

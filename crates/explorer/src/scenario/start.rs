@@ -265,10 +265,11 @@ pub fn examples(sort: &Sort, n: usize) -> Vec<Datum> {
 }
 
 /// A setup with `n` processes and the `fixed` parameters that satisfies the assumptions, if one is
-/// found. It prefers parameters without a zero, so that there are faults to choose, and different
-/// inputs.
+/// found. It prefers a process of each role, parameters without a zero, so that there are faults to
+/// choose, and different inputs.
 pub fn suggested(model: &Model<'_>, n: Option<usize>, fixed: &[(String, Datum)]) -> Option<Setup> {
     let sizes = n.map_or(SIZES.to_vec(), |n| vec![n]);
+    let roles = heardof_check::run::role_sizes(model.algorithm(), fixed);
     let candidates = |n: usize| {
         let admissible: Vec<Datum> =
             crate::parameters::admissible(model.plain(), n, fixed).collect();
@@ -284,15 +285,17 @@ pub fn suggested(model: &Model<'_>, n: Option<usize>, fixed: &[(String, Datum)])
                 .filter(|all| heardof_core::roles::misfit(all, n).is_none())
                 .collect()
         };
-        if admissible.is_empty() { drawn() } else { admissible }
+        roles.preferred(if admissible.is_empty() { drawn() } else { admissible })
     };
     let attempt = |n: usize, is_wanted: &dyn Fn(&Datum) -> bool| {
         with_inputs(model, n, candidates(n).iter().find(|all| is_wanted(all))?)
     };
-    let demanding = sizes
-        .iter()
-        .find_map(|n| attempt(*n, &|parameters| !crate::parameters::has_zero(parameters)));
-    demanding.or_else(|| sizes.iter().find_map(|n| attempt(*n, &|_| true)))
+    let is_demanding = |parameters: &Datum| !crate::parameters::has_zero(parameters);
+    let wishes: [&dyn Fn(&Datum) -> bool; 4] =
+        [&|it| roles.fills(it) && is_demanding(it), &|it| roles.fills(it), &is_demanding, &|_| {
+            true
+        }];
+    wishes.into_iter().find_map(|wish| sizes.iter().find_map(|n| attempt(*n, wish)))
 }
 
 fn with_inputs(model: &Model<'_>, n: usize, parameters: &Datum) -> Option<Setup> {

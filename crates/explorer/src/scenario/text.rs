@@ -154,13 +154,14 @@ pub fn parse(text: &str, algorithm: &Algorithm) -> Result<Scenario, Malformed> {
 
     // Without `allow`, an algorithm that declares no late messages gets those that are listed.
     let mut scenario = parser.scenario;
-    let listed: usize = scenario.rounds.iter().map(|round| round.late().count()).sum();
+    let listed = scenario.late_messages();
     if listed > 0 && scenario.late.bound.is_none() && !has_late_messages(algorithm) {
         let problem = format!(
             "a scenario has at most {} late messages, unless the algorithm declares `LATE_MESSAGES`",
             u8::MAX
         );
         scenario.late.bound = Some(listed.try_into().map_err(|_| Malformed::whole(problem))?);
+        scenario.late.is_implied = true;
     }
     Ok(scenario)
 }
@@ -584,8 +585,11 @@ pub(crate) fn head(scenario: &Scenario, algorithm: &Algorithm) -> String {
     lines.extend(inputs.iter().map(|(p, value)| format!("input {p} = {value}")));
     lines.extend((!faulty.is_empty()).then(|| format!("faulty {}", listed(faulty))));
     lines.extend(coordinators.iter().map(|(phase, p)| format!("coordinator {p} in phase {phase}")));
-    lines
-        .extend(late.bound.map(|count| format!("allow {}", counted(count.into(), "late message"))));
+    lines.extend(
+        late.bound
+            .filter(|_| !late.is_implied)
+            .map(|count| format!("allow {}", counted(count.into(), "late message"))),
+    );
     if let Some(Origin { round, states, initially, missed }) = origin {
         lines.push(format!("start {}", address(algorithm, *round)));
         lines.extend(states.iter().map(|(p, value)| format!("state {p} = {value}")));

@@ -2,6 +2,8 @@
 //! a browser.
 
 mod adversary;
+#[cfg(unix)]
+mod browser;
 mod calls;
 mod client;
 mod crashes;
@@ -9,6 +11,8 @@ mod exports;
 mod inspection;
 #[cfg(unix)]
 mod page;
+#[cfg(unix)]
+mod pitfalls;
 mod scenarios;
 
 use crate::files::{folder, run};

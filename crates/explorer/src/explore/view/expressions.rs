@@ -42,9 +42,9 @@ pub(crate) fn panel(model: &Model<'_>, run: &Run, at: usize, inspector: &Inspect
     let mut out = String::new();
     for (index, (text, compiled)) in inspector.expressions().enumerate() {
         out += &format!(
-            "<div class=\"expression\">{}<button {}>Remove</button></div>",
+            "<div class=\"expression\">{}<button data-once {}>Remove</button></div>",
             input(index, text),
-            watch(index)
+            act(&FocusEdit::Unwatch { text: text.clone() })
         );
         out += &match compiled {
             Ok(expression) => table(run, at, expression),
