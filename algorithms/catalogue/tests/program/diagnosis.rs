@@ -36,8 +36,8 @@ fn a_report_has_the_reason_and_the_chosen_values_but_no_needless_restart() {
     let (_, result) = json_report(line);
     let why = &result["algorithms"][0]["violations"][0]["why"];
     assert_eq!(why["values"], json!(["id = 1 in p0.rows"]));
-    assert_eq!(why["facts"][0], "`id > p3.cursor` is false: 1 < 2");
-    assert!(text.contains("why: id = 1 in p0.rows\n       `id > p3.cursor` is false"), "{text}");
+    assert_eq!(why["facts"][0], "`1 > p3.cursor` is false: 1 < 2");
+    assert!(text.contains("why: id = 1 in p0.rows\n       `1 > p3.cursor` is false"), "{text}");
 }
 
 #[test]

@@ -99,6 +99,11 @@ impl Tally {
     }
 }
 
+/// A file of the test data, or an algorithm of the catalogue.
+fn source(name: &str) -> String {
+    if name.ends_with(".rs") { twins::source(name) } else { heardof_algorithms::text(name).into() }
+}
+
 /// `HEARDOF_DESIGNS=2000` sets the number of violated designs.
 #[test]
 #[ignore = "slow"]
@@ -118,6 +123,8 @@ fn the_reports_of_random_designs_are_true() {
         let files = Vec::from_iter(seeds.by_ref().take(BATCH as usize).map(write));
         let readings = [Unprinted::DoesNotHappen, Unprinted::HappensWithoutCauses];
         tally.examine(&here, &files, Bounds { n: Some(2), phases: Some(3) }, &readings);
+        assert!(tally.faults.is_empty(), "{}", tally.faults.join("\n"));
+        println!("{} violated designs", tally.violated);
     }
     tally.assert_true();
 }
@@ -125,21 +132,17 @@ fn the_reports_of_random_designs_are_true() {
 #[test]
 #[ignore = "slow"]
 fn the_reports_of_wrong_twins_are_true() {
-    let catalogue = heardof_catalogue::registry();
-    let is_wrong =
-        |name: &str| catalogue.entries().iter().any(|it| it.name == name && it.wrong.is_some());
-    let wrong = heardof_algorithms::TEXTS.iter().filter(|(name, _)| is_wrong(name));
-    let mut all =
-        Vec::from_iter(wrong.map(|(name, text)| (format!("{name}.rs"), text.to_string())));
-    for name in twins::names("testdata").expect("it is a directory") {
-        let file = name.rsplit('/').next().filter(|file| file.ends_with("_bug.rs"));
-        all.extend(file.map(|file| (file.to_string(), twins::source(&name))));
-    }
+    let is_wrong = |name: &&str| name.starts_with("published/") || name.starts_with("newcomer/");
+    let catalogue = heardof_algorithms::TEXTS.iter().map(|(name, _)| *name).filter(is_wrong);
+    let stored = twins::names("testdata").expect("it is a directory");
+    let stored = stored.iter().map(String::as_str).filter(|name| name.ends_with("_bug.rs"));
 
     let (here, mut tally) = (folder("truthful-twins"), Tally::default());
-    for (file, text) in all.into_iter().step_by(by_tier(12, 1)) {
-        std::fs::write(here.join(&file), text).expect("the folder is writable");
+    for name in catalogue.chain(stored).step_by(by_tier(12, 1)) {
+        let file = format!("{}.rs", name.trim_end_matches(".rs").replace('/', "_"));
+        std::fs::write(here.join(&file), source(name)).expect("the folder is writable");
         tally.examine(&here, &[file], Bounds::default(), &[Unprinted::DoesNotHappen]);
+        println!("{name}: {} faults so far", tally.faults.len());
     }
     tally.assert_true();
 }
@@ -198,20 +201,16 @@ fn violation_of<'m>(
 #[ignore = "slow"]
 fn the_playground_checks_as_the_program_does() {
     let (here, mut tally) = (folder("truthful-playground"), Tally::default());
-    let late = include_str!("../../../../testdata/reports/late_violation.rs");
-    let text = |name: &str| heardof_algorithms::TEXTS.iter().find(|it| it.0 == name).map(|it| it.1);
-
-    for (file, text, n, phases) in [
-        ("late.rs", Some(late), Some(2), None),
-        ("late.rs", Some(late), None, None),
-        ("late.rs", Some(late), Some(2), Some(3)),
-        ("half.rs", text("otr_half"), Some(2), None),
-        ("third.rs", text("one_third_rule"), Some(3), None),
-        ("loop.rs", Some(&twins::source("testdata/designs/stuck_counter.rs")), Some(2), Some(4)),
+    for (name, n, phases) in [
+        ("testdata/reports/late_violation.rs", Some(2), None),
+        ("testdata/reports/late_violation.rs", None, None),
+        ("testdata/reports/late_violation.rs", Some(2), Some(3)),
+        ("newcomer/otr_half", None, None),
+        ("one_third_rule", Some(3), None),
+        ("testdata/designs/stuck_counter.rs", Some(2), Some(4)),
     ] {
-        std::fs::write(here.join(file), text.expect("it is known"))
-            .expect("the folder is writable");
-        tally.examine(&here, &[file.into()], Bounds { n, phases }, &[Unprinted::DoesNotHappen]);
+        std::fs::write(here.join("a.rs"), source(name)).expect("the folder is writable");
+        tally.examine(&here, &["a.rs".into()], Bounds { n, phases }, &[Unprinted::DoesNotHappen]);
     }
     assert_eq!((tally.faults, tally.violated), (vec![], 4));
 }
@@ -242,4 +241,32 @@ fn a_report_shows_the_step_that_is_the_bug() {
     let (_, text) = run(&here, "check stale_nack.rs -n 2 --phases 11", "");
     assert!(text.contains("links: {p0: [Nack(0)]} again"), "{text}");
     assert_eq!(text.matches("← Append { after: 1, up_to: 1 } from p0").count(), 2, "{text}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_search_that_its_budget_has_ended_says_so() {
+    let here = Path::new(ROOT).join("testdata/reports");
+    let (code, text) = run(&here, "check last_voting -n 3 --time-limit 2s --no-liveness", "");
+    let last = text.trim_end().lines().last().unwrap_or_default();
+    assert!(
+        code == Some(0) && last.starts_with("no violation found, complete for n = 3"),
+        "{text}"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_violated_premise_says_that_the_history_is_linearizable() {
+    let here = folder("truthful-premise");
+    let wrong = source("testdata/objects/server.rs")
+        .replace("kinds/", &format!("{ROOT}/testdata/objects/kinds/"))
+        .replace("positions.get(&call).copied()", "positions.get(&call).map(|k| k + 1)");
+    std::fs::write(here.join("a.rs"), wrong).expect("the folder is writable");
+
+    let (code, text) = run(&here, "check a.rs -n 2 --phases 4", "");
+    assert!(
+        code == Some(1) && text.contains("note: the history of this run is still linearizable"),
+        "{text}"
+    );
 }

@@ -238,7 +238,11 @@ fn the_search_from_the_setup_varies_the_inputs() {
     let here = prepared("setups");
     for (name, verdict, remark) in [
         ("otr_half", "verdict violated", "The checker has chosen a setup (n = 3, input p0 = "),
-        ("one_third_rule", "verdict holds", "from this setup or another. Checked for n = 3"),
+        (
+            "one_third_rule",
+            "verdict holds",
+            "or another with n = 3. <code>check</code> says: holds",
+        ),
     ] {
         let mut server = serve(&here, &format!("{name} -n 3 --time-limit 10m"));
         for p in 0..3 {

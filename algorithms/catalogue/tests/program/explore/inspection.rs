@@ -75,7 +75,7 @@ fn an_expression_has_values_along_the_run_or_an_error() {
         ("1 } fn f() { 2", "column 3"),
         ("s", "not a value"),
         ("s[p3].x", "there is no process p3"),
-        ("old.n() == ho.n()", "but not both"),
+        ("old.n() == ho.n()", "cannot use <code>ho</code> with <code>old</code>"),
         (&"(".repeat(500), "nested more than"),
         (&"1".repeat(1001), "at most 1000 characters"),
     ] {

@@ -3,7 +3,6 @@ use crate::page::diagram;
 use heardof_algorithms::published::{BenOrTwoVotes, OtrWeakMostOften, TwoPhaseCommitTimeout};
 use heardof_algorithms::{LastVoting, OneThirdRule};
 use heardof_check::{Counterexample, Options, ViolationKind};
-use heardof_core::Map;
 use heardof_core::describe::Described;
 use heardof_core::machine::Native;
 use heardof_core::trace::{Header, RoundRecord};
@@ -27,30 +26,28 @@ pub fn wrong<P: Described>(n: usize) -> Vec<(String, Run)> {
             found.property.clone(),
         );
         assert_eq!(run.rounds.len(), found.rounds.len());
-        for (shown, round) in run.rounds.iter().zip(&found.rounds) {
+        for (k, (shown, acts)) in run.rounds.iter().zip(&found.path.acts).enumerate() {
             for (p, step) in shown
                 .steps
                 .iter()
                 .enumerate()
-                .filter(|(p, _)| !found.byzantine.contains(&Pid::new(*p)))
+                .filter(|(p, _)| !found.start().byzantine.contains(&Pid::new(*p)))
             {
                 assert_eq!(
                     step.after,
-                    texts(Some(&round.after[p])),
-                    "p{p} after round {}",
-                    round.number
+                    texts(Some(&found.states_before(k + 1)[p])),
+                    "p{p} after round {k}"
                 );
                 let heard: Vec<usize> = step.heard.iter().map(|m| m.from).collect();
                 assert!(
-                    heard.iter().all(|q| round.heard[p].contains(&Pid::new(*q))),
-                    "p{p} in round {}",
-                    round.number
+                    heard.iter().all(|q| acts[p].heard.contains(&Pid::new(*q))),
+                    "p{p} in round {k}"
                 );
                 let forged: Vec<usize> =
                     step.heard.iter().filter(|m| m.forged).map(|m| m.from).collect();
                 assert_eq!(
                     forged,
-                    round.forged[p].iter().map(|(q, _)| q.index()).collect::<Vec<_>>()
+                    acts[p].forged.iter().map(|(q, _)| q.index()).collect::<Vec<_>>()
                 );
             }
         }
