@@ -19,7 +19,7 @@ use heardof_reader::Diagnostic;
 pub(crate) const BEFORE_RESTART: &str = "before_restart";
 
 /// The most characters of an expression.
-const MAX_CHARS: usize = 4000;
+const MAX_CHARS: usize = 1000;
 
 pub(crate) struct Expression {
     program: Program,

@@ -100,7 +100,7 @@ pub(crate) fn page(
         header(&scenario.subject, &facts.join(", "), &files.concat()),
         toolbar(run, at),
         timeline(model, run, &report, at),
-        verdict(model, run, &report),
+        verdict(model, run, &report, at),
         rest.unwrap_or_default(),
         frame.map(|_| diagram(model, run, &report, at)).unwrap_or_default(),
     )
@@ -291,8 +291,8 @@ fn timeline(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String 
     )
 }
 
-/// The verdict on the whole run, and its other findings.
-fn verdict(model: &Model<'_>, run: &Run, report: &Report) -> String {
+/// The verdict on the whole run, and its other findings. Those of the frame `at` have their reasons.
+fn verdict(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
     let link = |frame: usize| {
         format!(
             " <button class=\"link\" {}>{}</button>",
@@ -325,10 +325,19 @@ fn verdict(model: &Model<'_>, run: &Run, report: &Report) -> String {
         headline += &format!("; the run repeats for ever from round {first}");
     }
 
-    let others: Vec<&Placed> =
-        report.findings.iter().filter(|found| Some(*found) != report.cause()).collect();
+    let others: Vec<&Placed> = report
+        .findings
+        .iter()
+        .chain(&report.expected)
+        .filter(|it| Some(*it) != report.headline())
+        .collect();
+    let why = |found: &Placed| {
+        let lines = run.remarks(model, found).into_iter();
+        String::from_iter(lines.map(|line| format!("<p class=\"why\">{}</p>", prose(&line))))
+    };
     let item = |found: &&Placed| {
-        format!("<li class=\"{}\">{}</li>", found.1.kind.verdict().word(), line(found))
+        let why = if found.0 == Some(at) { why(found) } else { String::new() };
+        format!("<li class=\"{}\">{}{why}</li>", found.1.kind.verdict().word(), line(found))
     };
     let noun = if others.iter().all(|(_, found)| found.kind == Kind::Note) {
         "note"
@@ -342,8 +351,7 @@ fn verdict(model: &Model<'_>, run: &Run, report: &Report) -> String {
         counted(others.len(), noun)
     );
     let details = if others.is_empty() { "" } else { &details };
-    let why = report.headline().into_iter().flat_map(|placed| run.remarks(model, placed));
-    let why = String::from_iter(why.map(|line| format!("<p class=\"why\">{}</p>", prose(&line))));
+    let why = report.headline().map(why).unwrap_or_default();
     format!(
         "<div id=\"verdict\" class=\"verdict {}\" \
          role=\"status\"><span>{headline}</span>{details}{why}</div>",
