@@ -12,45 +12,12 @@ use crate::diagnosis::outboxes;
 use crate::page::story::{self, End, Field, Late, Mark, Message, Process, State, Step};
 use crate::page::tell::texts;
 use crate::page::terse;
-use heardof_check::Counterexample;
 use heardof_core::Pid;
 use std::ops::Range;
 
-/// The fields that only hold messages in the rounds between these frames.
-pub fn outboxes_of(model: &Model<'_>, run: &Run, frames: Range<usize>) -> Vec<&'static str> {
-    let Some((first, later)) = run.frames()[frames].split_first() else { return vec![] };
-    let n = first.state.now.len();
-
-    let taken = |frame: &Frame| {
-        let round = frame.round.as_ref().filter(|round| !round.is_stuck)?;
-        let forged = |to: Pid| {
-            let heard = round.mailboxes[to.index()].iter();
-            let forged = heard.filter(|(from, _)| round.is_forged(*from, to));
-            forged.map(|(from, message)| (from, message.clone())).collect()
-        };
-        Some(heardof_check::Round {
-            number: round.sets.round,
-            name: String::new(),
-            heard: round.sets.heard.clone(),
-            forged: Pid::all(n).map(forged).collect(),
-            coins: round.sets.coins.iter().copied().map(Some).collect(),
-            requests: round.requests.clone(),
-            ties: round.scripts.clone(),
-            good: false,
-            after: frame.state.now.clone(),
-        })
-    };
-    let part = Counterexample {
-        n,
-        parameters: first.state.parameters.clone(),
-        inputs: vec![],
-        initially: first.state.first.clone(),
-        before: first.state.now.clone(),
-        rounds: later.iter().map_while(taken).collect(),
-        byzantine: first.state.byzantine.clone(),
-        stuck: None,
-    };
-    outboxes(run.machine(model), &part)
+/// The fields that only hold messages in this run.
+pub fn outboxes_of(model: &Model<'_>, run: &Run) -> Vec<&'static str> {
+    outboxes(run.machine(model), run.frames().iter().map(|frame| &frame.state))
 }
 
 /// The rounds that lead to these frames.
@@ -74,18 +41,20 @@ pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>
         name: model.round(round.sets.round).name.clone(),
         phase: round.sets.round / algorithm.rounds.len(),
         coordinator: Some(round.coordinator.index()).filter(|p| model.has_coordinator && *p < n),
-        good: false,
+        good: run.is_in_good_phase(model, round.sets.round - first.state.round + 1),
         steps: Pid::all(n)
             .map(|p| step(model, run, round.sets.round - first.state.round, round, p))
             .collect(),
     };
     // One mark for each round: the labels of several would overlap.
     let mut marks: Vec<Mark> = vec![];
-    for (frame, finding) in report
-        .findings
-        .iter()
-        .filter(|(_, finding)| matches!(finding.kind, Kind::Violation | Kind::Outside))
-    {
+    let mut findings = Vec::from_iter(report.findings.iter().chain(&report.expected));
+    findings.retain(|(_, it)| {
+        matches!(it.kind, Kind::Violation | Kind::Outside)
+            || it.function.is_some() && it.kind == Kind::Unmet
+    });
+    findings.sort_by_key(|(frame, _)| *frame);
+    for (frame, finding) in findings {
         let Some(after) = frame.map(|frame| first.state.round + frame) else { continue };
         let name = finding.function.as_deref().unwrap_or(if finding.kind == Kind::Outside {
             "too many faults"
@@ -98,6 +67,8 @@ pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>
             says: format!("✗ {name}"),
         }));
     }
+    marks.extend(run.loop_frame(model).map(|frame| Mark::of_loop(first.state.round + frame)));
+
     story::Run {
         fields: algorithm.fields.iter().map(Field::from).collect(),
         processes: Pid::all(n).map(process).collect(),

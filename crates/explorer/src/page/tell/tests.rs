@@ -3,7 +3,6 @@ use crate::page::diagram;
 use heardof_algorithms::published::{BenOrTwoVotes, OtrWeakMostOften, TwoPhaseCommitTimeout};
 use heardof_algorithms::{LastVoting, OneThirdRule};
 use heardof_check::{Counterexample, Options, ViolationKind};
-use heardof_core::Map;
 use heardof_core::describe::Described;
 use heardof_core::machine::Native;
 use heardof_core::trace::{Header, RoundRecord};
@@ -27,30 +26,28 @@ pub fn wrong<P: Described>(n: usize) -> Vec<(String, Run)> {
             found.property.clone(),
         );
         assert_eq!(run.rounds.len(), found.rounds.len());
-        for (shown, round) in run.rounds.iter().zip(&found.rounds) {
+        for (k, (shown, acts)) in run.rounds.iter().zip(&found.path.acts).enumerate() {
             for (p, step) in shown
                 .steps
                 .iter()
                 .enumerate()
-                .filter(|(p, _)| !found.byzantine.contains(&Pid::new(*p)))
+                .filter(|(p, _)| !found.start().byzantine.contains(&Pid::new(*p)))
             {
                 assert_eq!(
                     step.after,
-                    texts(Some(&round.after[p])),
-                    "p{p} after round {}",
-                    round.number
+                    texts(Some(&found.states_before(k + 1)[p])),
+                    "p{p} after round {k}"
                 );
                 let heard: Vec<usize> = step.heard.iter().map(|m| m.from).collect();
                 assert!(
-                    heard.iter().all(|q| round.heard[p].contains(&Pid::new(*q))),
-                    "p{p} in round {}",
-                    round.number
+                    heard.iter().all(|q| acts[p].heard.contains(&Pid::new(*q))),
+                    "p{p} in round {k}"
                 );
                 let forged: Vec<usize> =
                     step.heard.iter().filter(|m| m.forged).map(|m| m.from).collect();
                 assert_eq!(
                     forged,
-                    round.forged[p].iter().map(|(q, _)| q.index()).collect::<Vec<_>>()
+                    acts[p].forged.iter().map(|(q, _)| q.index()).collect::<Vec<_>>()
                 );
             }
         }
@@ -91,31 +88,22 @@ fn what_is_not_what_was_sent_is_marked_and_byzantine_processes_have_no_states() 
         )
     };
     let before = [1, 1, 1, 0].map(state).to_vec();
-    let mut forged = vec![Map::new(); 4];
-    forged[0] = [(Pid::new(1), Datum::Nat(8)), (Pid::new(3), Datum::Nat(9))].into_iter().collect();
-    let round = heardof_check::Round {
-        number: 5,
-        name: "Exchange".into(),
-        heard: vec![Pid::all(4).collect(), Set::new(), Set::new(), Set::new()],
-        forged,
-        coins: vec![None; 4],
-        requests: vec![None; 4],
-        ties: vec![vec![]; 4],
-        good: true,
-        after: vec![],
-    };
-    let byzantine = [Pid::new(3)].into_iter().collect();
-    let (inputs, initially) = (vec![], before.clone());
-    let run = Counterexample {
-        n: 4,
+    let mut acts = vec![Act::default(); 4];
+    acts[0].heard = Pid::all(4).collect();
+    acts[0].forged =
+        [(Pid::new(1), Datum::Nat(8)), (Pid::new(3), Datum::Nat(9))].into_iter().collect();
+    let start = SystemData {
+        now: before.clone(),
+        first: before,
+        round: 5,
         parameters: Datum::Unit,
-        inputs,
-        initially,
-        before,
-        rounds: vec![round],
-        byzantine,
-        stuck: None,
+        kernel: Pid::all(4).collect(),
+        byzantine: [Pid::new(3)].into_iter().collect(),
     };
+    let mut run = Counterexample::new(vec![], start.clone());
+    run.path.states.push(SystemData { round: 6, ..start });
+    run.path.acts.push(acts);
+    run.rounds.push(heardof_check::counterexample::Labels { good: true, tossed: Set::new() });
     let found = Violation::new("agreement".into(), ViolationKind::Property, String::new(), run);
     let run = violation(&machine, &found).expect("no step is stuck");
 
