@@ -241,8 +241,9 @@ impl fmt::Display for Reason {
                  `#[liveness]` only"
             }
             Reason::NoFairRun => {
-                "some run cannot go on to satisfy the `#[fair]` and `#[liveness]` predicates, so \
-                 they may hide a stall; weaken them"
+                "from some state, no run was found that satisfies the `#[fair]` and `#[liveness]` \
+                 predicates, so they may hide a stall; check that each can still hold after a \
+                 process has halted or given up"
             }
             Reason::Stages => "a stage of progress is violated or unknown",
             Reason::NoGoodPhase => {
@@ -250,8 +251,8 @@ impl fmt::Display for Reason {
                  raise --phases"
             }
             Reason::Bounded => {
-                "the explored phases do not decide it; raise --time-limit, or state `#[progress]` \
-                 stages"
+                "the explored phases do not decide it; state `#[progress]` stages, or raise \
+                 --phases or --time-limit"
             }
             Reason::RunsEnd => {
                 "runs end in a state in which the `#[safety]` predicates admit no round"

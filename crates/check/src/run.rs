@@ -312,7 +312,7 @@ fn assess_with(
             ));
         }
     }
-    loops::decide(batch, &mut sweep, loops::Effort::Phases)?;
+    loops::decide(batch, &mut sweep, loops::Effort::Phases, &loops::Found::default())?;
     search::probes::after_check(batch, monitor, &mut sweep);
     let mut assessment = assessment(batch, sweep);
     assessment.scope.retain(|scope| Some(scope.n) != cut_short);

@@ -54,7 +54,10 @@ pub(crate) fn broken_by(typed: &Typed, roots: &[&Function], panics: Panics) -> O
     };
     let compares_pids =
         |e: &Expr| compared(e).is_some_and(|ty| typed.sort(ty).is_some() && typed.may_hold_pid(ty));
-    for body in typed.reachable(typed.all_functions()) {
+    // Only the prover evaluates a rank.
+    let ranks = || typed.specs.iter().filter(|spec| matches!(spec.kind, SpecKind::Rank { .. }));
+    let is_evaluated = |it: &&Function| !ranks().any(|rank| std::ptr::eq(&rank.function, *it));
+    for body in typed.reachable(typed.all_functions().filter(is_evaluated)) {
         body.walk(&mut |e| {
             if reason.is_none() && compares_pids(e) {
                 reason = Some(format!("process ids are compared by order{}", line(e)));

@@ -135,7 +135,8 @@ fn roots(typed: &Typed) -> impl Iterator<Item = &Function> {
     let specs = typed
         .specs
         .iter()
-        .filter(|spec| spec.kind != SpecKind::Resilience || spec.function.body.is_ok());
+        .filter(|spec| spec.kind != SpecKind::Resilience || spec.function.body.is_ok())
+        .filter(|spec| !matches!(spec.kind, SpecKind::Rank { .. }));
     let others = typed.halted.iter().chain(&typed.faults).filter(|function| function.body.is_ok());
     std::iter::once(&typed.init).chain(rounds).chain(others).chain(specs.map(|spec| &spec.function))
 }

@@ -130,6 +130,21 @@ fn a_growing_loop_counts_only_if_it_repeats() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_rare_event_does_not_make_a_cut_run_unfair() {
+    let rare = "#[fair] pub fn rare(s: &System<Self>, p: Pid) -> bool { s[p].k % 30 == 0 }";
+    for (update, is_reached) in [
+        ("p.k += 1;", false),
+        ("p.k += 1; p.done |= ctx.coin();", false),
+        ("p.k += 1; p.done = p.k == 1;", false),
+        ("p.k += 1; p.done |= p.k % 30 == 0;", true),
+    ] {
+        let sketch = Sketch { fields: COUNTER, update, specs: &[rare, EACH], ..BASE };
+        assert_eq!(goal(&sketch.assess(&with(1))) == Status::Holds, is_reached, "{update}");
+    }
+}
+
+#[test]
 fn assumptions_that_hide_a_stall_are_reported() {
     let never = "#[fair] pub fn never(ho: &HeardOf<Self>) -> bool { ho.min_len() > ho.n() }";
     let assessment = Sketch { specs: &[never, EACH], ..BASE }.assess(&with(2));

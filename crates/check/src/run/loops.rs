@@ -28,7 +28,7 @@ use crate::requirement::Reason;
 use crate::scope::{Scope, depths, ranges};
 use crate::work::{Meter, Metered, PER_SECOND};
 use heardof_core::Datum;
-use heardof_core::ir::{SpecKind, schedule};
+use heardof_core::ir::{Algorithm, SpecKind, schedule};
 use heardof_core::typed::{Node, Spec, Typed};
 use region::Region;
 use std::collections::{BTreeMap, BTreeSet};
@@ -78,7 +78,7 @@ enum Verdict {
 }
 
 /// The results of one row.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Findings {
     verdicts: BTreeMap<usize, Verdict>,
     violations: Vec<Violation>,
@@ -88,12 +88,34 @@ struct Findings {
     is_cut: bool,
 }
 
-/// Decides the open goals of `sweep`.
+/// What a search has found, by the number of processes and the parameters.
+#[derive(Default)]
+pub(super) struct Found(Vec<((usize, Datum), Findings)>);
+
+impl Found {
+    /// The loops that only this search can find.
+    pub(super) fn own_loops(&self, a: &Algorithm) -> Vec<Violation> {
+        let is_own = |it: &&Violation| {
+            let goal = a.specs.iter().position(|spec| spec.name == it.property);
+            it.loop_grows || goal.is_some_and(|goal| needs_loops(a, goal))
+        };
+        self.0.iter().flat_map(|(_, it)| &it.violations).filter(is_own).cloned().collect()
+    }
+
+    fn of(&self, row: &Outcome) -> Option<&Findings> {
+        let key = (row.figures.n, row.figures.parameters.clone());
+        self.0.iter().find(|(known, _)| *known == key).map(|(_, findings)| findings)
+    }
+}
+
+/// Decides the open goals of `sweep`. What an `earlier`, shorter search has found stands where a
+/// limit ends this one.
 pub(super) fn decide(
     batch: Batch<'_>,
     sweep: &mut Sweep,
     effort: Effort,
-) -> Result<(), CheckError> {
+    earlier: &Found,
+) -> Result<Found, CheckError> {
     let (a, options) = (batch.machine.algorithm(), batch.options);
     let is_open = |row: &Outcome, goal: usize| {
         row.coverage.reason(goal) == Some(Reason::Bounded)
@@ -101,15 +123,18 @@ pub(super) fn decide(
     };
     let mut goals = marked(a, SpecKind::is_goal);
     goals.retain(|goal| sweep.rows.iter().any(|row| is_open(row, *goal)));
+    if sweep.violations.is_empty() {
+        sweep.violations = earlier.own_loops(a);
+    }
     if !sweep.violations.is_empty() {
         for goal in goals.into_iter().filter(|goal| needs_loops(a, *goal)) {
             sweep.rows.iter_mut().for_each(|row| row.coverage.doubt(goal, Reason::OtherViolation));
         }
-        return Ok(());
+        return Ok(Found::default());
     }
     // A schedule has no coordinators for later phases.
     if goals.is_empty() || schedule::is_scheduled(a) {
-        return Ok(());
+        return Ok(Found::default());
     }
 
     // If there are larger systems, the required ones get two thirds of the work.
@@ -125,7 +150,14 @@ pub(super) fn decide(
     let mut all = vec![];
     for row in &sweep.rows {
         let open = Vec::from_iter(goals.iter().copied().filter(|goal| is_open(row, *goal)));
-        let findings = of_row(batch, row, &open, (effort, parts(row)))?;
+        let mut findings = of_row(batch, row, &open, (effort, parts(row)))?;
+        let is_unfinished = findings.verdicts.values().max() == Some(&Verdict::Unfinished);
+        if is_unfinished
+            && batch.signals.limit().is_some()
+            && let Some(known) = earlier.of(row)
+        {
+            findings = known.clone();
+        }
         sweep.violations.extend(findings.violations.iter().cloned());
         sweep.notes.extend(findings.notes.iter().cloned());
         all.push(findings);
@@ -142,7 +174,9 @@ pub(super) fn decide(
         record(batch, sweep, &all, goal);
     }
     sweep.violations = smallest_of_each(std::mem::take(&mut sweep.violations));
-    Ok(())
+
+    let keys = sweep.rows.iter().map(|row| (row.figures.n, row.figures.parameters.clone()));
+    Ok(Found(keys.zip(all).collect()))
 }
 
 /// Whether some goal may be left to this search.
@@ -379,7 +413,7 @@ impl Search<'_, '_> {
                 return Ok(Some(Verdict::Violated));
             }
 
-            if !region.is_cut() || region.has_plateau(&self.system, horizon)? {
+            if !region.is_cut() || region.is_cut_unfair(&self.system, horizon)? {
                 return Ok(region.doubt(&mut self.system)?.map(Verdict::Unknown));
             } else if horizon >= SETTLED_PHASES[1] {
                 return Ok(Some(Verdict::Unknown(Reason::Bounded)));

@@ -277,6 +277,17 @@ fn search_batch<'a>(
     let is_shared = search.is_total && loops::may_be_needed(batch);
     let search =
         Search { work: if is_shared { search.work / 3 * 2 } else { search.work }, ..search };
+    let has_loops = search.max_phases.is_none() && !search.is_probe;
+
+    // A loop leaves work only for the violations of safety that are as easy to find.
+    let early = match has_loops && loops::may_be_needed(batch) {
+        true => completion::first_loops(batch, monitor, search)?,
+        false => loops::Found::default(),
+    };
+    let is_refuted = !early.own_loops(batch.machine.algorithm()).is_empty();
+    let parts = if is_refuted { completion::FIRST_LOOPS_PART } else { 1 };
+    let search = Search { work: search.work / parts, ..search };
+
     let mut schedule = Schedule::new(batch, monitor, probes::main_search(batch, search))?;
     let mut end = schedule.run(&|schedule| {
         !combined(schedule, &|track| track.is_default).report.violations.is_empty()
@@ -293,8 +304,8 @@ fn search_batch<'a>(
     }
     end = schedule.is_over().filter(|_| is_open).unwrap_or(end);
     let mut sweep = concluded(&schedule, end);
-    if search.max_phases.is_none() && !search.is_probe {
-        loops::decide(batch, &mut sweep, loops::Effort::Work(search.work / 2))?;
+    if has_loops {
+        loops::decide(batch, &mut sweep, loops::Effort::Work(search.work / 2), &early)?;
         if end != End::Violation && !sweep.violations.is_empty() {
             (end, schedule.origin) = (End::Violation, Origin::Search);
         }

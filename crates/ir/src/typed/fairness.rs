@@ -85,7 +85,8 @@ pub(super) fn check(typed: &Typed) -> Result<(), SortError> {
         {
             return refuse(
                 body.at,
-                "a rank must be an unsigned number, a `bool`, a `Pid`, or a tuple or `Option` of these",
+                "a rank must be an unsigned number, a `bool`, a `Pid`, a `Phase`, or a tuple or \
+                 `Option` of these; tuples may be nested",
             );
         }
     }

@@ -39,8 +39,8 @@ struct Node {
     origin: Origin,
     /// Its successors in the region, and the events that can happen on the way. `None`: it is cut.
     edges: Option<Vec<(usize, u64)>>,
-    /// Some settled phase leads to the goal.
-    has_exit: bool,
+    /// If some settled phase leads to the goal: the events that can happen on the way.
+    exits: Option<u64>,
 }
 
 #[derive(Clone, Copy)]
@@ -91,7 +91,7 @@ impl<'g> Region<'g> {
             for (state, events) in system.edges(node.state)?.iter() {
                 match self.number(system, *state, distance, Origin::After(from))? {
                     Some(to) => edges.push((to, *events)),
-                    None => self.nodes[from].has_exit = true,
+                    None => *self.nodes[from].exits.get_or_insert(0) |= events,
                 }
             }
             self.nodes[from].edges = Some(edges);
@@ -159,9 +159,14 @@ impl<'g> Region<'g> {
         }
     }
 
-    /// Whether runs see no more events on their way to the last half of the `horizon` than to the
-    /// quarter before it. Then it is not fairness that keeps the cut runs from the goal.
-    pub(super) fn has_plateau(&self, system: &System<'_>, horizon: usize) -> Result<bool, Halt> {
+    /// Whether the cut runs stay without the goal only because they are unfair: each event is within
+    /// their reach, but they see no more events on their way to the last half of the `horizon` than
+    /// to the quarter before it.
+    pub(super) fn is_cut_unfair(&self, system: &System<'_>, horizon: usize) -> Result<bool, Halt> {
+        if !self.offers_all_events(horizon / 2) {
+            return Ok(false);
+        }
+
         let (strides, best) = self.fairest(system, self.events)?;
         let most = |distances: std::ops::Range<usize>| {
             let within = best
@@ -171,6 +176,29 @@ impl<'g> Region<'g> {
             within.map(|(stride, _)| strides[*stride].events).max()
         };
         Ok(most(horizon / 2..horizon) <= most(horizon / 4..horizon / 2))
+    }
+
+    /// Whether every event can still happen after each node up to this distance from which a run is
+    /// cut. Otherwise that run may be waiting for an event that comes later.
+    fn offers_all_events(&self, distance: usize) -> bool {
+        let mut ahead = vec![(false, 0u64); self.nodes.len()];
+        let mut order = Vec::from_iter(0..self.nodes.len());
+        // An edge never leads to a smaller component, so those that it leaves for are complete.
+        order.sort_by_key(|node| std::cmp::Reverse(self.component[*node]));
+        for from in order {
+            let (node, (mut is_cut, mut events)) = (&self.nodes[from], ahead[self.component[from]]);
+            is_cut |= node.edges.is_none();
+            events |= node.exits.unwrap_or(0);
+            for (to, own) in self.edges(from) {
+                let (is_cut_later, later) = ahead[self.component[*to]];
+                (is_cut, events) = (is_cut | is_cut_later, events | own | later);
+            }
+            ahead[self.component[from]] = (is_cut, events);
+        }
+
+        let near = self.nodes.iter().zip(&self.component).filter(|(it, _)| it.distance <= distance);
+        near.map(|(_, component)| ahead[*component])
+            .all(|(is_cut, events)| !is_cut || events.count_ones() as usize == self.events)
     }
 
     /// The `count` paths to cut nodes on which the most events happen, one in a phase.
@@ -208,7 +236,7 @@ impl<'g> Region<'g> {
         let mut is_entered = vec![false; self.nodes.len()];
         for (from, node) in self.nodes.iter().enumerate() {
             let leaves = self.inner_edges(from).count() < self.edges(from).len();
-            is_left[self.component[from]] |= leaves || node.has_exit || node.edges.is_none();
+            is_left[self.component[from]] |= leaves || node.exits.is_some() || node.edges.is_none();
             self.edges(from).iter().for_each(|(to, _)| is_entered[*to] = true);
         }
         for (k, node) in self.nodes.iter().enumerate().filter(|(k, _)| !is_left[self.component[*k]])
@@ -307,7 +335,7 @@ impl<'g> Region<'g> {
         }
 
         self.numbers.insert(state, self.nodes.len());
-        self.nodes.push(Node { state, distance, origin, edges: None, has_exit: false });
+        self.nodes.push(Node { state, distance, origin, edges: None, exits: None });
         Ok(Some(self.nodes.len() - 1))
     }
 }

@@ -1,6 +1,6 @@
 //! The run of a fair loop, and what keeps it fair.
 //!
-//! Example: "`compacted` never holds in a fair run, which repeats for ever from round 2. It is fair:
+//! Example: "`compacted` need not hold in a fair run: it repeats for ever from round 2, with
 //! `reads_end(p1)` in round 2, `reads_end(p2)` in round 3".
 
 use super::region::Lasso;
@@ -8,8 +8,10 @@ use super::system::{Goal, Kind, Path, State, System};
 use crate::counterexample::Counterexample;
 use crate::explore::Halt;
 use crate::predicate::set_of;
+use crate::scope::ranges;
 use crate::violation::{Violation, ViolationKind};
 use heardof_core::Pid;
+use heardof_core::ir::SpecKind;
 use heardof_core::machine::Stuck;
 
 /// The violation of `goal` by `lasso`.
@@ -41,8 +43,7 @@ pub(super) fn violation(
     run.replay(set.machine).map_err(|why| defect(&why.to_string()))?;
     let property = set.machine.algorithm().specs[goal.spec].name.clone();
     let explanation = format!(
-        "`{property}{}` need not hold in a fair run: it repeats for ever from round {loop_start}{}, \
-         with {}",
+        "`{property}{}` need not hold in a fair run: it repeats for ever from round {loop_start}{}{}",
         goal.process.map_or(String::new(), |p| format!("({})", Pid::new(p))),
         if lasso.grows { ", each time with larger numbers" } else { "" },
         fairness(system, &lasso.lap, loop_start)
@@ -54,17 +55,19 @@ pub(super) fn violation(
     })
 }
 
-/// Each event with the rounds in which it happens, if `lap` begins with the round `first`.
+/// Each event with the rounds in which it happens, if `lap` begins with the round `first`. Empty if
+/// every phase has every event.
 fn fairness(system: &System<'_>, lap: &Path, first: usize) -> String {
     let length = system.stepper.rounds;
     let events = system.events.iter().enumerate().filter_map(|(k, event)| {
         let start = first + length * lap.iter().position(|(kind, _)| *kind == Kind::Event(k))?;
-        Some(match length {
-            1 => format!("{} in round {start}", event.name),
-            _ => format!("{} in rounds {start}..{}", event.name, start + length - 1),
-        })
+        let noun = if event.rounds().count() == 1 { "round" } else { "rounds" };
+        let rounds = ranges(event.rounds().map(|round| (start + round) as i128)).join(" and ");
+        (!event.is_certain()).then(|| format!("{} in {noun} {rounds}", event.name))
     });
-    Vec::from_iter(events).join(", ")
+
+    let events = Vec::from_iter(events);
+    if events.is_empty() { String::new() } else { format!(", with {}", events.join(", ")) }
 }
 
 fn defect(what: &str) -> Halt {
@@ -89,10 +92,14 @@ impl Walk<'_, '_> {
     }
 
     fn rounds(&mut self, kind: Kind, states: &[State]) -> Result<(), Halt> {
-        let events = self.system.events.iter().enumerate();
-        let is_good = events
-            .filter(|(_, event)| event.is_good_phase)
-            .any(|(k, event)| kind == Kind::Event(k) || kind != Kind::Any && event.is_certain());
+        let specs = &self.system.stepper.set.machine.algorithm().specs;
+        let has_predicate = specs.iter().any(|it| matches!(it.kind, SpecKind::Liveness { .. }));
+        let mut good = self.system.events.iter().enumerate().filter(|(_, it)| it.is_good_phase);
+        let is_good = has_predicate
+            && good.any(|(k, event)| {
+                kind == Kind::Event(k) || kind != Kind::Any && event.is_certain()
+            });
+
         for state in states {
             let target = self.system.states.row(*state).to_vec();
             let concrete = self.system.with_rule(kind, self.at, |stepper, row, firsts, rule| {

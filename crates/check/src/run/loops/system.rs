@@ -50,9 +50,14 @@ pub(super) struct Event {
 }
 
 impl Event {
+    /// The rounds of a phase of which it demands something.
+    pub(super) fn rounds(&self) -> impl Iterator<Item = usize> {
+        (0..self.rounds.len()).filter(|k| !matches!(self.rounds[*k], Demand::Nothing))
+    }
+
     /// Whether it happens in every settled phase.
     pub(super) fn is_certain(&self) -> bool {
-        self.rounds.iter().all(|demand| matches!(demand, Demand::Nothing))
+        self.rounds().next().is_none()
     }
 }
 

@@ -7,13 +7,17 @@
 use super::ladder::Depth;
 use super::level::level;
 use super::schedule::Schedule;
-use super::track::{Extent, Track};
-use super::{End, Origin, conclusion};
-use crate::options::Options;
+use super::track::{Extent, Track, tracks};
+use super::{End, Origin, Search, conclusion};
+use crate::options::{CheckError, Options};
 use crate::requirement::{Reason, Requirement, Status};
 use crate::run::batch::Batch;
-use crate::run::loops::required_size;
+use crate::run::loops::{self, Effort, Found, required_size};
+use crate::run::{Monitor, Sweep};
 use heardof_core::coverage::Claim;
+
+/// The first search for fair loops gets this part of the budget.
+pub(super) const FIRST_LOOPS_PART: u64 = 20;
 
 /// Each try gets this part of the caller's budget.
 const BUDGET_PART: u64 = 8;
@@ -64,6 +68,29 @@ pub(super) fn complete_liveness(main: &mut Schedule<'_>, end: End, work: u64) ->
         }
     }
     spent
+}
+
+/// A short search for fair loops in the small sizes, before any other: most loops are that easy to
+/// find, and a time limit may leave nothing for the full search.
+pub(super) fn first_loops<'a>(
+    batch: Batch<'a>,
+    monitor: Monitor<'a>,
+    search: Search<'a>,
+) -> Result<Found, CheckError> {
+    let (work, mut sweep) = (search.work / FIRST_LOOPS_PART, Sweep::default());
+    let depth = if batch.facts.uses_round { Depth::Phases(1) } else { Depth::Fixpoint };
+    let is_small = |track: &Track| track.is_full() && track.n <= required_size(batch);
+
+    for Track { n, .. } in tracks(batch, search)?.into_iter().filter(is_small) {
+        match level(Batch { unfoldable: true, ..batch }, monitor, n, depth, Some(work / 2)) {
+            Ok(level) if level.cause.is_none() && level.sweep.violations.is_empty() => {
+                sweep.rows.extend(level.sweep.rows);
+            }
+            // The main search reports an error or a violation.
+            _ => break,
+        }
+    }
+    loops::decide(batch, &mut sweep, Effort::Work(work), &Found::default())
 }
 
 /// Gives the small sizes that have no level one of a single phase, if a termination is left to the
