@@ -20,7 +20,7 @@ use std::sync::Arc;
 const PATHS: usize = 4;
 
 /// The candidates that are tried on one path.
-const CANDIDATES: usize = 64;
+const CANDIDATES: usize = 256;
 
 /// The fewest laps that confirm a candidate, and the most that are executed for it.
 const LAPS: [u64; 2] = [64, 20_000];
@@ -40,12 +40,16 @@ pub(super) fn repeating(
     for path in region.fairest_paths(system, PATHS)? {
         let states = Vec::from_iter(path.iter().map(|it| system.forgetting(region.state(it.node))));
         let shapes = Vec::from_iter(states.iter().map(|state| shape(system, *state)));
+        let values = Vec::from_iter(states.iter().map(|state| locals(system, *state)));
         let events = system.events.len();
 
         let spans = (1..path.len())
             .flat_map(|length| (length..path.len()).map(move |end| (end - length, end)));
         let is_candidate = |(first, last): &(usize, usize)| {
-            path[*last].events - path[*first].events >= events && shapes[*first] == shapes[*last]
+            let mut pairs = values[*first].iter().zip(&values[*last]);
+            path[*last].events - path[*first].events >= events
+                && shapes[*first] == shapes[*last]
+                && pairs.all(|(first, last)| continued(first, last, 1).is_some())
         };
         for (first, last) in spans.filter(is_candidate).take(CANDIDATES) {
             let steps = Vec::from_iter((first + 1..=last).map(|k| (path[k].kind, &shapes[k])));
