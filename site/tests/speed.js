@@ -7,7 +7,7 @@ const MAX_RATIO = 3
 // The fastest counts, on both sides. Each repetition has a new profile.
 const REPETITIONS = 2
 const CHECKS = [
-  ['last_voting', { n: '1..5' }],
+  ['last_voting', { n: '1..5', phases: '2' }],
   ['ben_or', { n: '1..5' }],
   ['raft', { n: '3', phases: '2' }],
   ['pbft_normal', { n: '5' }],

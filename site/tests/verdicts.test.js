@@ -74,8 +74,10 @@ test('the sources that aim at weak spots of the checker', context => withWorker(
   const cases = readdirSync(folder, { recursive: true }).filter(file => file.endsWith('.rs')).flatMap(file => {
     const text = readFileSync(join(folder, file), 'utf8')
     const n = text.match(/^\/\/ expect: check -n (\S+) =>/m)?.[1]
+    // Its search would use the whole budget, and then the clock decides where it ends.
+    const bounds = file === 'safety_ends_runs_by_round.rs' ? { n, phases: '2' } : { n }
     // The playground has one file.
-    return n && !/^(pub )?mod \w+;/m.test(text) ? [{ file, text, bounds: { n } }] : []
+    return n && !/^(pub )?mod \w+;/m.test(text) ? [{ file, text, bounds }] : []
   })
   assert.ok(cases.length > 40)
 
