@@ -28,7 +28,12 @@ impl Prover<'_> {
     /// Tries to prove the last step of the counterexamples of `claims`. Returns how many it has
     /// tried; an error if it succeeds.
     pub(super) fn fails_on(&self, claims: &[&str]) -> Result<usize, String> {
-        let last_round = |name: &str| self.checked.safety[name].as_ref()?.rounds.last();
+        let rounds = &self.algorithm.rounds;
+        let last_round = |name: &str| {
+            let run = self.checked.safety[name].as_ref()?;
+            let last = run.start().round + run.rounds.len().checked_sub(1)?;
+            Some(&rounds[last % rounds.len()])
+        };
         let violated = claims.iter().filter_map(|name| Some((*name, last_round(name)?)));
 
         let mut names = vec![];

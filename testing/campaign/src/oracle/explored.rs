@@ -6,7 +6,7 @@ use crate::reduced::is_one_failure;
 use heardof_check::{CheckError, Options, Report, ViolationKind, check, induction};
 use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Speaks, SpecKind};
-use heardof_core::machine::{Interpreted, Stuck};
+use heardof_core::machine::{Interpreted, Machine, Stuck};
 use heardof_core::program::Program;
 use std::collections::BTreeSet;
 
