@@ -247,12 +247,10 @@ fn a_report_shows_the_step_that_is_the_bug() {
 #[ignore = "slow"]
 fn a_search_that_its_budget_has_ended_says_so() {
     let here = Path::new(ROOT).join("testdata/reports");
-    let (code, text) = run(&here, "check last_voting -n 3 --time-limit 2s --no-liveness --details", "");
+    let (code, text) =
+        run(&here, "check last_voting -n 3 --time-limit 2s --no-liveness --details", "");
     let last = text.trim_end().lines().last().unwrap_or_default();
-    assert!(
-        code == Some(0) && last.starts_with("no violation found, checked for n = 3"),
-        "{text}"
-    );
+    assert!(code == Some(0) && last.starts_with("no violation found, checked for n = 3"), "{text}");
 }
 
 #[test]
