@@ -5,12 +5,13 @@
 
 use crate::diagnosis::Diagnosis;
 use crate::scenario::model::Model;
+use crate::scenario::shrink::without_needless_faults;
 use crate::{Verdict, report, warnings};
 use heardof_check::coordinators::explored_machine;
 use heardof_check::run::search::{DEFAULT_BUDGET, Event, can_deepen};
 use heardof_check::{
     Assessment, CheckError, Monitor, Note, Options, Report, Search, Searched, Status, Values,
-    ViolationKind, assess,
+    Violation, ViolationKind, assess,
 };
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::Machine;
@@ -119,6 +120,19 @@ impl Plan {
             None => Explored::WithinBounds(assess(machine, options, monitor)?.into()),
         };
         Ok(Checked::new(model.plain(), machine, explored, has_time))
+    }
+}
+
+impl Diagnosis {
+    /// `machine` is what the checker has explored for the `written` algorithm. Faults are removed
+    /// only while it `has_time`.
+    pub fn new(
+        written: &Algorithm,
+        machine: &dyn Machine,
+        found: &Violation,
+        has_time: &dyn Fn() -> bool,
+    ) -> Diagnosis {
+        Diagnosis::of(written, machine, without_needless_faults(machine, found, has_time))
     }
 }
 

@@ -23,7 +23,6 @@ pub use outboxes::outboxes;
 pub use outline::{Outline, OutlineError, Step};
 pub use reason::Reason;
 
-use crate::scenario::shrink::without_needless_faults;
 use heardof_check::Violation;
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::Machine;
@@ -40,15 +39,12 @@ pub struct Diagnosis {
 }
 
 impl Diagnosis {
-    /// `machine` is what the checker has explored for the `written` algorithm. Faults are removed
-    /// only while it `has_time`.
-    pub fn new(
+    /// Explains `violation` as it is. [`Diagnosis::new`] first removes its needless faults.
+    pub(crate) fn of(
         written: &Algorithm,
         machine: &dyn Machine,
-        found: &Violation,
-        has_time: &dyn Fn() -> bool,
+        violation: Violation,
     ) -> Diagnosis {
-        let violation = without_needless_faults(machine, found, has_time);
         let specs = &machine.algorithm().specs;
         let spec = specs.iter().position(|spec| spec.name == violation.property);
 

@@ -3,7 +3,7 @@
 //!
 //! Example: `p.x == p0.x` has a value for each process, because it uses `p`.
 
-use crate::scenario::{MAX_PROCESSES, adversary};
+use crate::extent::{MAX_PROCESSES, extended};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::adversary::{Extension, before_restart, visible};
 use heardof_core::ir::sorts::SortError;
@@ -112,7 +112,7 @@ impl Expression {
         // The extension adds its helpers after this one.
         let index = algorithm.functions.len() - 1;
         let max_late = Extension::of(machine.algorithm()).and_then(|it| it.max_late());
-        if let Some(extended) = adversary::extended(&algorithm, max_late)? {
+        if let Some(extended) = extended(&algorithm, max_late)? {
             algorithm = extended;
         }
         if schedule::is_scheduled(machine.algorithm()) {

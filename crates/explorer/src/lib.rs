@@ -11,6 +11,7 @@ pub mod checking;
 pub mod diagnosis;
 pub mod explore;
 mod expression;
+mod extent;
 pub mod page;
 pub mod parameters;
 pub mod report;

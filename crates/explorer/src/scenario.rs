@@ -37,8 +37,7 @@ pub mod text;
 use heardof_core::Pid;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most processes: the diagram draws no more.
-pub const MAX_PROCESSES: usize = 16;
+pub use crate::extent::MAX_PROCESSES;
 
 /// The most rounds, counted from round 0.
 pub const MAX_ROUNDS: usize = 10_000;

@@ -5,19 +5,11 @@
 //! messages that a process has sent.
 
 use heardof_core::datum::leak_names;
-use heardof_core::ir::adversary::{self, Extension, has_late_messages, with_late_messages};
-use heardof_core::ir::sorts::SortError;
+use heardof_core::ir::adversary::{self, Extension};
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use heardof_core::{Datum, Pid, Sort};
 
-/// The extension of `written` for runs with at most `max_late` late messages, or with those that it
-/// declares. `None` if it needs none.
-pub fn extended(written: &Algorithm, max_late: Option<u8>) -> Result<Option<Algorithm>, SortError> {
-    match max_late.filter(|count| *count > 0 || has_late_messages(written)) {
-        Some(count) => adversary::extended(&with_late_messages(written, count)),
-        None => adversary::extended(written),
-    }
-}
+pub use crate::extent::extended;
 
 /// A sentence that names the claims of `written` that `checked` lacks, if there are any.
 pub fn unchecked_claims(written: &Algorithm, checked: &Algorithm) -> Option<String> {
