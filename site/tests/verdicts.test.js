@@ -76,8 +76,9 @@ test('the sources that aim at weak spots of the checker', context => withWorker(
     const n = text.match(/^\/\/ expect: check -n (\S+) =>/m)?.[1]
     // Its search would use the whole budget, and then the clock decides where it ends.
     const bounds = file === 'safety_ends_runs_by_round.rs' ? { n, phases: '2' } : { n }
-    // The playground has one file.
-    return n && !/^(pub )?mod \w+;/m.test(text) ? [{ file, text, bounds }] : []
+    // The playground has one file with one algorithm.
+    const fits = !/^(pub )?mod \w+;/m.test(text) && file !== 'copies_of_copies_share_key.rs'
+    return n && fits ? [{ file, text, bounds }] : []
   })
   assert.ok(cases.length > 40)
 
