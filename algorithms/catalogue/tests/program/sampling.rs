@@ -111,6 +111,6 @@ fn the_last_line_has_the_depths_and_what_only_samples_have_reached() {
     let printed = String::from_utf8_lossy(&output.stdout);
     let last = printed.trim_end().lines().last().unwrap_or_default();
     assert_eq!(output.status.code(), Some(0), "{printed}");
-    assert!(last.starts_with("no violation found, checked for n = 3..3 and "), "{last}");
+    assert!(last.starts_with("no violation found, complete for n = 3..3 and "), "{last}");
     assert!(last.contains(" phases; reached only by samples: fills, 1 branch ("), "{last}");
 }
