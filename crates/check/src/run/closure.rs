@@ -5,27 +5,25 @@
 //! they hold from the listed states. Such a check only confirms liveness, and leaves every failure and
 //! doubt to the checks with a bound.
 //!
-//! Example: LastVoting with three processes has no new state after eight phases, and one good phase
+//! Example: LastVoting with three processes has no new state after six phases, and one good phase
 //! decides from each of its states.
 
-use super::batch::Batch;
 use super::stages;
 use crate::explore::Explored;
 use crate::live::{Liveness, has_ladder, marked, needs_loops};
-use crate::options::CheckError;
+use crate::options::{CheckError, Options};
 use crate::phase_order::PhaseOrder;
 use crate::text::{Engine, Facts};
 use heardof_core::ir::{Algorithm, SpecKind};
+use heardof_core::machine::{Interpreted, Machine};
 
 /// The phases of such a check. No new state may appear in their second half, which leaves room for
 /// the good phases.
 pub(super) const PHASES: usize = 64;
 
-/// The facts for such a check, if `batch` checks liveness, and stages decide all of it.
-pub(super) fn closing_facts(
-    Batch { machine, text, facts, options, .. }: Batch<'_>,
-) -> Option<Facts> {
-    let a = machine.algorithm();
+/// The facts for such a check, if the options ask for liveness, and stages decide all of it.
+pub(super) fn closing_facts(text: &Interpreted, facts: &Facts, options: &Options) -> Option<Facts> {
+    let a = text.algorithm();
     let has_stages = has_ladder(a) && stages(a).len() < PHASES / 4;
     let has_loops = marked(a, SpecKind::is_goal).into_iter().any(|goal| needs_loops(a, goal));
     let is_wanted = options.liveness && !options.goals_only && facts.engine != Engine::Rows;

@@ -61,7 +61,8 @@ pub(super) fn level(
         batch,
         foldable(batch, n).map(|period| (period, folded_facts(batch.facts, period))),
     );
-    let closing = (depth == Depth::Fixpoint).then(|| closing_facts(batch)).flatten();
+    let closing = || closing_facts(batch.text, batch.facts, batch.options);
+    let closing = (depth == Depth::Fixpoint).then(closing).flatten();
     if cap.is_some() {
         (batch.machine, batch.signals, options.threads) =
             (&metered, Signals { meter: Some(&meter), ..outer }, 1);

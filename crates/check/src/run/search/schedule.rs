@@ -534,7 +534,7 @@ impl<'a> Schedule<'a> {
         let mut narrower = self.tracks.iter().filter(|it| it.n == n && it.extent == Extent::Safety);
         let has_ranks = self.tracks[k].is_full()
             && narrower.all(|track| track.ladder.is_closed())
-            && closing_facts(self.batch).is_some();
+            && closing_facts(self.batch.text, self.batch.facts, self.batch.options).is_some();
 
         let ladder = &mut self.tracks[k].ladder;
         if is_next
