@@ -19,7 +19,8 @@ use heardof_core::machine::{Interpreted, Stuck, Subject};
 use heardof_core::program::Fragment;
 use heardof_core::system::SystemData;
 use heardof_core::typed::{
-    Builtin, Effects, Expr, HeardOfOp, Node, Owner, Pattern, SetOp, Spec, Ty, Typed, Variable,
+    Builtin, Effects, Expr, FunctionOp, HeardOfOp, Node, Owner, Pattern, SetOp, Spec, Ty, Typed,
+    Variable,
 };
 use heardof_core::{Pid, Program, Set};
 use std::rc::Rc;
@@ -232,7 +233,7 @@ impl Rule {
                     }
                 }
             }
-        } else if is_in_kernel(part) || bounds_min_len(part) {
+        } else if is_of_each(part) {
             self.one.push(make(&[fresh(0)], &for_one_process(part, fresh(0))));
         } else if reads_kernel_only(part) {
             self.kernel.push(make(&[], part));
@@ -495,6 +496,16 @@ fn reads_kernel_only(part: &Expr) -> bool {
         && !part.any(&|e| {
             e.ty == Ty::System || reads_choices(e) && e.call_of(HeardOfOp::Kernel).is_none()
         })
+}
+
+/// Whether `part` holds if and only if it holds [for each process](for_one_process). A guard before it
+/// may read anything but the choices, as in `ho.round() > 0 || ho.min_len() > 1`.
+fn is_of_each(part: &Expr) -> bool {
+    match (&part.node, part.call_of(FunctionOp::Implies)) {
+        (Node::Op(Op::Or, guard, rest), _) => reads_only(guard, &[]) && is_of_each(rest),
+        (_, Some([guard, rest])) => reads_only(guard, &[]) && is_of_each(rest),
+        _ => is_in_kernel(part) || bounds_min_len(part),
+    }
 }
 
 /// Whether `part` is `ho.kernel().contains(t)`, which says that every process hears t.

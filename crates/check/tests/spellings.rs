@@ -28,6 +28,8 @@ fn each_spelling_admits_what_the_whole_predicate_admits() {
         "ho.forall_pairs(|q, p| ho.of(p).contains(&q))",
         "ho.forall(|p| ho.forall(|q| ho.of(p).contains(&q)))",
         "ho.forall(|q| ho.forall(|p| p == q || ho.of(p).contains(&q)))",
+        "ho.round() > 0 || 3 * ho.min_len() > 2 * ho.n()",
+        "implies(ho.round() == 0, ho.kernel().contains(&ho.coordinator()))",
         "!ho.exists(|p| ho.exists(|q| !ho.of(p).contains(&q)))",
         "ho.forall(|p| { let heard = ho.of(p); ho.count(|q| heard.contains(&q)) > 0 })",
         "let c = ho.coordinator(); ho.forall(|p| ho.of(c).contains(&p) && ho.of(p).contains(&c)) \
