@@ -62,11 +62,12 @@ pub fn plain(machine: &dyn Machine, n: usize) -> Option<BTreeMap<String, bool>> 
     while let Some(state) = open.pop() {
         if phases.len() > MAX_STATES {
             return None;
-        } else if !phases.contains_key(&state) {
-            let outcomes = search.phase(&state);
-            open.extend(outcomes.iter().map(|(next, _)| next.clone()));
-            phases.insert(state, outcomes);
         }
+        phases.entry(state).or_insert_with_key(|state| {
+            let outcomes = search.phase(state);
+            open.extend(outcomes.iter().map(|(next, _)| next.clone()));
+            outcomes
+        });
     }
 
     let mut verdicts = BTreeMap::new();

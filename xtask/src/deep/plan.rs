@@ -27,7 +27,7 @@ const CERTIFICATES: (&str, &str) = (WORKSPACE, "-p heardof-certify --example cor
 
 /// Name, program, arguments, and the number of seeds in a batch. In the arguments, `FIRST` stands
 /// for the first seed of a batch, and `COUNT` for that number.
-const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 25] = [
+const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 26] = [
     ("verdicts", TOOLS, "--seed FIRST --cases COUNT", 100),
     ("verdicts, ordinary Rust", TOOLS, "--ordinary --seed FIRST --cases COUNT", 50),
     ("verdicts, loops and sums", TOOLS, "--loops --seed FIRST --cases COUNT", 16),
