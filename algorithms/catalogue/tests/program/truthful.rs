@@ -136,9 +136,12 @@ fn the_reports_of_wrong_twins_are_true() {
     let catalogue = heardof_algorithms::TEXTS.iter().map(|(name, _)| *name).filter(is_wrong);
     let stored = twins::names("testdata").expect("it is a directory");
     let stored = stored.iter().map(String::as_str).filter(|name| name.ends_with("_bug.rs"));
+    // The searches of handlers take longest.
+    let mut names = Vec::from_iter(catalogue.chain(stored));
+    names.sort_by_key(|name| name.starts_with("testdata/handlers"));
 
     let (here, mut tally) = (folder("truthful-twins"), Tally::default());
-    for name in catalogue.chain(stored).step_by(by_tier(12, 1)) {
+    for name in names.into_iter().step_by(by_tier(12, 1)) {
         let file = format!("{}.rs", name.trim_end_matches(".rs").replace('/', "_"));
         std::fs::write(here.join(&file), source(name)).expect("the folder is writable");
         tally.examine(&here, &[file], Bounds::default(), &[Unprinted::DoesNotHappen]);
