@@ -283,6 +283,10 @@ fn sample(row: &Signature) -> String {
             spec =
                 format!("#[property] pub fn claim(s: &System<Self>) -> bool {{ {statement} true }}")
         }
+        // It may only be a conjunct of an assumption of liveness.
+        _ if row.name == "is_calm" => {
+            spec = format!("#[liveness] pub fn network(ho: &HeardOf<Self>) -> bool {{ {call} }}");
+        }
         Some(Type::Ref(Type::HeardOf)) => {
             spec = format!(
                 "#[safety] pub fn network(s: &System<Self>, ho: &HeardOf<Self>) -> bool {{ \
