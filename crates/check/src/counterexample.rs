@@ -481,7 +481,8 @@ impl Stepper<'_> {
             // What is sent may depend on it, too.
             let is_fixed = !s.draws[p].contains(Draw { coin: !draw.coin, ..draw });
             let may_matter = if self.is_disturbed() { is_fixed } else { s.draws[p] != Draws::ALL };
-            if has_drawn || may_matter {
+            // A predicate may need a true coin that no process reads.
+            if has_drawn || may_matter || act.coin == Some(true) {
                 acts[p].coin = draw.coin;
                 labels.tossed.insert(Pid::new(p));
             }

@@ -69,7 +69,8 @@ fn a_loop_is_shown_with_its_events() {
         violation.run.states_before(start),
         violation.run.states_before(violation.run.rounds.len())
     );
-    for p in [1, 2] {
+    // The server does not read its coin, but its event needs it.
+    for p in [0, 1, 2] {
         assert!(violation.explanation.contains(&format!("`reads_end(p{p})` in round")));
         assert!(violation.run.path.acts[start..].iter().any(|acts| acts[p].coin));
     }
