@@ -19,6 +19,7 @@ use heardof_core::round::Act;
 use heardof_core::typed::Effects;
 use heardof_core::{Datum, Phase, Pid, Set};
 use heardof_explorer::diagnosis::{Diagnosis, Outline};
+use heardof_explorer::repetition::Loop;
 use serde_json::{Value, json};
 use std::sync::{Mutex, PoisonError};
 
@@ -54,14 +55,8 @@ impl<'a> Printer<'a> {
 
     pub(crate) fn violation_text(&self, diagnosis: &Diagnosis, command: &str) -> String {
         let v = &diagnosis.violation;
-        let explanation = match &v.run.stuck {
-            Some((_, why)) if self.entry.machine.algorithm().is_object() => {
-                format!("the object panics: {why}")
-            }
-            _ => v.explanation.clone(),
-        };
         let mut text =
-            format!("\n{} `{}`: {explanation}\n", v.kind.word().to_uppercase(), v.property);
+            format!("\n{} `{}`: {}\n", v.kind.word().to_uppercase(), v.property, v.explanation);
         text += &self.run(&v.property, &v.run, Some(diagnosis));
         if let Some(timeline) = timeline(self.entry, v) {
             text += "  the operations of the clients:\n";
@@ -109,12 +104,12 @@ impl<'a> Printer<'a> {
         let mut text = String::new();
         text.extend(place.map(|(file, at)| format!("  --> {file}:{}:{}\n", at.line, at.column)));
         text.extend(documentation(a, name).map(|doc| format!("  {doc}\n")));
+        text.extend(reason.map(brief::why));
         if a.is_object() {
             let mut printed = self.printed.lock().unwrap_or_else(PoisonError::into_inner);
             printed.push(Printed { name: name.into(), run: run.clone(), outline: None });
             return text + &operations::text(run, violation.and_then(|it| it.request.as_ref()));
         }
-        text.extend(reason.map(brief::why));
 
         let outline = (!self.is_full && !run.start().now.is_empty()).then(|| match diagnosis {
             Some(diagnosis) => diagnosis.outline.clone(),
@@ -134,14 +129,15 @@ impl<'a> Printer<'a> {
             text += &match &outline {
                 None => full::text(a, run),
                 Some(Ok(outline)) => {
-                    let loop_start = violation.and_then(|violation| violation.loop_start);
+                    let repeated = violation.and_then(Loop::of);
+                    let loop_start = repeated.map(|it| it.start);
                     let brief = Brief {
                         a,
                         typed: &self.entry.program(),
                         run,
                         outline,
                         reason,
-                        loop_start,
+                        repeated,
                         last_coordinator: self.last_coordinator(name, run),
                     };
                     brief.text(shared(&printed, (run, outline), loop_start)) + &omission(outline)

@@ -43,13 +43,19 @@ impl Diagnosis {
     pub(crate) fn of(
         written: &Algorithm,
         machine: &dyn Machine,
-        violation: Violation,
+        mut violation: Violation,
     ) -> Diagnosis {
+        if let Some((_, why)) = violation.run.stuck.as_ref().filter(|_| written.is_object()) {
+            violation.explanation = format!("the object panics: {why}");
+        }
+
         let specs = &machine.algorithm().specs;
         let spec = specs.iter().position(|spec| spec.name == violation.property);
 
+        let states = &violation.run.path.states;
+        let lap = Vec::from_iter(violation.loop_start.iter().flat_map(|start| &states[*start..]));
         let reason = spec.and_then(|spec| {
-            Reason::new(written, machine, spec, violation.run.subject(specs[spec].speaks)?)
+            Reason::new(written, machine, spec, violation.run.subject(specs[spec].speaks)?, &lap)
         });
         let outline = Outline::of_violation(machine, &violation, reason.as_ref());
         let notes = notes::notes(machine, &violation);

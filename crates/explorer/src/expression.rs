@@ -1,9 +1,11 @@
 //! An expression that the user has typed or a reason prints, compiled once and evaluated at the
 //! points of a run.
 //!
-//! Example: `p.x == p0.x` has a value for each process, because it uses `p`.
+//! Example: `p.x == p0.x` has a value for each process, because it uses `p`. An expression about
+//! an object has the parameters of its claims instead, such as `new.token > old.token`.
 
 use crate::extent::{MAX_PROCESSES, extended};
+use crate::object::{Parameter, shown_fields};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::adversary::{Extension, before_restart, visible};
 use heardof_core::ir::sorts::SortError;
@@ -74,7 +76,7 @@ enum About {
     Restart,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 enum Argument {
     /// `p`
     State,
@@ -82,6 +84,34 @@ enum Argument {
     Id,
     /// `p0`, `p1`, ..
     Named(Pid),
+    /// `old`, `operation`, .. of an object.
+    Claimed(Parameter, Sort),
+    /// A string literal, and the variable that stands for it.
+    Text(String, Datum),
+}
+
+impl Argument {
+    /// Those that an expression about `algorithm` can use by name.
+    fn named(algorithm: &Algorithm) -> Vec<Argument> {
+        if algorithm.is_object() {
+            let all = Parameter::all(algorithm).into_iter();
+            return all.map(|(it, sort)| Argument::Claimed(it, sort.clone())).collect();
+        }
+
+        let named = Pid::all(MAX_PROCESSES).map(Argument::Named);
+        [Argument::State, Argument::Id].into_iter().chain(named).collect()
+    }
+
+    /// The name and the type of its variable.
+    fn variable(&self, algorithm: &Algorithm) -> (String, String) {
+        match self {
+            Argument::State => ("p".into(), algorithm.type_name.clone()),
+            Argument::Id => ("i".into(), "Pid".into()),
+            Argument::Named(p) => (p.to_string(), "Pid".into()),
+            Argument::Claimed(parameter, sort) => (parameter.name().into(), sort.to_string()),
+            Argument::Text(name, _) => (name.clone(), "String".into()),
+        }
+    }
 }
 
 impl Expression {
@@ -97,18 +127,18 @@ impl Expression {
             return Err(ExpressionError::TooLong);
         }
 
-        let mut offered = vec![Argument::State, Argument::Id];
-        offered.extend(Pid::all(MAX_PROCESSES).map(Argument::Named));
-        let systems = ["old", BEFORE_RESTART, "s", "new"].map(|name| (name.into(), "System"));
-        let mut variables = [&systems[..], &[("ho".into(), "HeardOf")]].concat();
-        variables.extend(offered.iter().map(|argument| match argument {
-            Argument::State => ("p".into(), written.type_name.as_str()),
-            Argument::Id => ("i".into(), "Pid"),
-            Argument::Named(p) => (p.to_string(), "Pid"),
-        }));
+        // The language has a string literal only as the message of a panic.
+        let mut offered = Argument::named(written);
+        let mut read = with_expression(written, text, &offered);
+        if let (Err(_), (replaced, texts)) = (&read, without_literals(text))
+            && !texts.is_empty()
+        {
+            offered.extend(texts);
+            read = with_expression(written, &replaced, &offered);
+        }
 
-        let mut algorithm = heardof_reader::expression::add(written, text, &variables)
-            .map_err(|error| ExpressionError::Unreadable(with_advice(error, written, text)))?;
+        let mut algorithm =
+            read.map_err(|error| ExpressionError::Unreadable(with_advice(error, written, text)))?;
         // The extension adds its helpers after this one.
         let index = algorithm.functions.len() - 1;
         let max_late = Extension::of(machine.algorithm()).and_then(|it| it.max_late());
@@ -173,7 +203,8 @@ impl Expression {
         self.arguments.iter().any(|argument| matches!(argument, Argument::State | Argument::Id))
     }
 
-    /// The value for `p`. `None` if the point lacks a round that the expression needs.
+    /// The value for `p`. `None` if the point lacks a round or an operation that the expression
+    /// needs.
     pub(crate) fn value(
         &self,
         Systems { old, now: state, sets }: Systems<'_>,
@@ -190,15 +221,54 @@ impl Expression {
         };
 
         let ids: Vec<Datum> = Pid::all(state.now.len()).map(Datum::Pid).collect();
-        let value = |argument: &Argument| match argument {
-            Argument::State => (self.program.algorithm().state.clone(), &state.now[p.index()]),
-            Argument::Id => (Sort::Pid, &ids[p.index()]),
-            Argument::Named(q) => (Sort::Pid, &ids[q.index()]),
-        };
-        let values: Vec<_> = self.arguments.iter().map(value).collect();
+        let mut values = vec![];
+        for argument in &self.arguments {
+            values.push(match argument {
+                Argument::State => (self.program.algorithm().state.clone(), &state.now[p.index()]),
+                Argument::Id => (Sort::Pid, &ids[p.index()]),
+                Argument::Named(q) => (Sort::Pid, &ids[q.index()]),
+                Argument::Claimed(parameter, sort) => (sort.clone(), parameter.value(old, state)?),
+                Argument::Text(_, text) => (Sort::Text, text),
+            });
+        }
         let result = self.fragment.value(&self.program, subject, &values, &self.result);
         Some(result.map(|value| visible(&value)))
     }
+}
+
+/// `written` with `text` as its last helper. Its parameters are the five subjects, then `offered`.
+fn with_expression(
+    written: &Algorithm,
+    text: &str,
+    offered: &[Argument],
+) -> Result<Algorithm, Diagnostic> {
+    // The names `old`, `s` and `new` of an object are no systems.
+    let prefix = if written.is_object() { "_" } else { "" };
+    let systems = ["old", BEFORE_RESTART, "s", "new"].map(|name| (name, "System"));
+    let subjects = systems.into_iter().chain([("ho", "HeardOf")]);
+
+    let others = Vec::from_iter(offered.iter().map(|argument| argument.variable(written)));
+    let mut variables = Vec::from_iter(subjects.map(|(name, ty)| (format!("{prefix}{name}"), ty)));
+    variables.extend(others.iter().map(|(name, ty)| (name.clone(), ty.as_str())));
+    heardof_reader::expression::add(written, text, &variables)
+}
+
+/// `text` with a variable in the place of each string literal. The columns stay, for errors.
+fn without_literals(mut text: &str) -> (String, Vec<Argument>) {
+    let (mut replaced, mut texts) = (String::new(), vec![]);
+    while let Some(start) = text.find('"') {
+        // The literal ends at the first quote that is not escaped.
+        let (before, rest) = text.split_at(start);
+        let mut ends = rest.match_indices('"').skip(1).map(|(quote, _)| quote + 1);
+        let read = |end: usize| Some((end, Datum::parse(&rest[..end], &Sort::Text).ok()?));
+        let Some((end, value)) = ends.find_map(read) else { break };
+
+        let name = format!("_{}", texts.len());
+        replaced += &format!("{before}{name:0$}", rest[..end].chars().count());
+        texts.push(Argument::Text(name, value));
+        text = &rest[end..];
+    }
+    (replaced + text, texts)
 }
 
 /// The extension keeps what a restart overwrites only for the properties of steps.
@@ -234,9 +304,10 @@ fn with_advice(error: Diagnostic, written: &Algorithm, text: &str) -> Diagnostic
     let before = String::from_iter(text.chars().take(from));
     let word = String::from_iter(text.chars().take(to).skip(from));
 
-    if before.ends_with('.') || written.fields.iter().all(|field| field.name != word) {
+    if before.ends_with('.') || shown_fields(written).iter().all(|field| field.name != word) {
         return error;
     }
     let message = format!("`{word}` is not a variable");
-    Diagnostic { message, help: "a field needs `p.` or `p0.`".into(), ..error }
+    let owners = if written.is_object() { "`s.`, `old.` or `new.`" } else { "`p.` or `p0.`" };
+    Diagnostic { message, help: format!("a field needs {owners}"), ..error }
 }

@@ -34,6 +34,7 @@ pub mod step;
 mod tests;
 pub mod text;
 
+use crate::repetition::Loop;
 use heardof_core::Pid;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,8 +67,8 @@ pub struct Scenario {
     pub always: Vec<String>,
     /// From the first round of the run on.
     pub rounds: Vec<Choices>,
-    /// The number of the round from which the run repeats for ever.
-    pub(crate) loop_from: Option<usize>,
+    /// The rounds at the end that repeat for ever.
+    pub(crate) repeated: Option<Loop>,
 }
 
 /// The algorithm that a scenario was written for.

@@ -1,6 +1,6 @@
 //! The claims of a `Sequential` object: in every tool, and in the record that a service checks.
 
-mod random;
+pub mod random;
 #[path = "../../../../testdata/objects/semaphore.rs"]
 mod semaphore;
 #[path = "../../../../testdata/objects/turns.rs"]

@@ -7,6 +7,7 @@ mod random;
 mod replay;
 mod views;
 
+use crate::claims::random::wrong_object;
 use crate::files::{folder, run};
 use heardof_check::coordinators::explored_machine;
 use heardof_check::{Monitor, Options, Violation};
@@ -51,6 +52,7 @@ impl Tally {
             let checked = checked.expect("it is checked");
 
             let mut faults = views.disagreements(&checked, &playground::outcome(&source, bounds));
+            faults.extend(views.generated_names(model.algorithm().is_object()));
             for diagnosis in &checked.diagnoses {
                 faults.extend(self.falsehoods(&source, &model, diagnosis, readings));
             }
@@ -84,6 +86,8 @@ impl Tally {
         }
 
         let lines = reason.as_ref().map_or(vec![], |reason| reason.lines());
+        let is_of_claim = violation.run.stuck.is_none() && machine.algorithm().is_object();
+        faults.extend((is_of_claim && lines.is_empty()).then(|| "it has no reason".into()));
         self.facts += lines.iter().filter(|line| line.starts_with('`')).count();
         let run = import::violation(model, &source.subject(model), violation, None);
         faults.extend(page::faults(model, run.expect("it is a scenario"), diagnosis));
@@ -131,6 +135,26 @@ fn the_reports_of_random_designs_are_true() {
 
 #[test]
 #[ignore = "slow"]
+fn the_reports_of_random_objects_are_true() {
+    let here = folder("truthful-objects");
+    let write = |(k, object): (usize, String)| {
+        let file = format!("o{k}.rs");
+        let object = object.replace(" O ", &format!(" O{k} ")).replace("&O", &format!("&O{k}"));
+        std::fs::write(here.join(&file), object).expect("the folder is writable");
+        file
+    };
+    let objects = (0..).filter_map(wrong_object).take(by_tier(16, 200));
+    let files = Vec::from_iter(objects.enumerate().map(write));
+
+    let mut tally = Tally::default();
+    tally.examine(&here, &files, Bounds { n: None, phases: Some(9) }, &[]);
+    assert_eq!((tally.faults, tally.violated), (vec![], files.len()));
+    assert!(tally.facts >= files.len(), "{} facts", tally.facts);
+}
+
+/// `HEARDOF_TWINS=objects/` selects the twins that have this in their name.
+#[test]
+#[ignore = "slow"]
 fn the_reports_of_wrong_twins_are_true() {
     let is_wrong = |name: &&str| name.starts_with("published/") || name.starts_with("newcomer/");
     let catalogue = heardof_algorithms::TEXTS.iter().map(|(name, _)| *name).filter(is_wrong);
@@ -140,14 +164,26 @@ fn the_reports_of_wrong_twins_are_true() {
     let mut names = Vec::from_iter(catalogue.chain(stored));
     names.sort_by_key(|name| name.starts_with("testdata/handlers"));
 
+    let selected = std::env::var("HEARDOF_TWINS").ok();
+    let object = names.iter().position(|name| name.starts_with("testdata/objects/"));
+    let object = object.expect("an object has a twin");
+    let is_sampled = |(k, name): &(usize, &str)| match &selected {
+        Some(part) => name.contains(part),
+        None => k.is_multiple_of(by_tier(12, 1)) || *k == object,
+    };
+
     let (here, mut tally) = (folder("truthful-twins"), Tally::default());
-    for name in names.into_iter().step_by(by_tier(12, 1)) {
+    for (_, name) in names.into_iter().enumerate().filter(is_sampled) {
         let file = format!("{}.rs", name.trim_end_matches(".rs").replace('/', "_"));
         std::fs::write(here.join(&file), source(name)).expect("the folder is writable");
         tally.examine(&here, &[file], Bounds::default(), &[Unprinted::DoesNotHappen]);
         println!("{name}: {} faults so far", tally.faults.len());
     }
-    tally.assert_true();
+    // A selection may have no run that can be shortened.
+    assert!(tally.faults.is_empty() && tally.facts > 0, "{}", tally.faults.join("\n"));
+    if selected.is_none() {
+        tally.assert_true();
+    }
 }
 
 /// A search takes seconds to find these runs.
@@ -218,6 +254,53 @@ fn the_playground_checks_as_the_program_does() {
     assert_eq!((tally.faults, tally.violated), (vec![], 4));
 }
 
+#[test]
+#[ignore = "slow"]
+fn the_reports_of_loops_and_of_unusual_objects_are_true() {
+    let (here, mut tally) = (folder("truthful-unusual"), Tally::default());
+    let turns = source("testdata/objects/turns.rs");
+    let cases = [
+        (source("testdata/reports/starved_reader.rs"), Some(2), 2),
+        (source("testdata/liveness/quiet_moment_bug.rs"), Some(3), 2),
+        (source("testdata/liveness/own_lease_bug.rs"), Some(3), 4),
+        (source("testdata/liveness/restarts_never_end.rs"), Some(2), 2),
+        (source("testdata/liveness/answered_fairly.rs").replace("ho.coin(p)", "true"), Some(2), 2),
+        (source("testdata/reports/latch.rs"), None, 3),
+        (source("testdata/objects/semaphore.rs").replace("self.held[&owner];", "1;"), None, 3),
+        (turns.replace("self.has_waiter = false;", "self.ends = None;"), None, 3),
+    ];
+    for (k, (text, n, phases)) in cases.iter().enumerate() {
+        let file = format!("u{k}.rs");
+        std::fs::write(here.join(&file), text).expect("the folder is writable");
+        let bounds = Bounds { n: *n, phases: Some(*phases) };
+        tally.examine(&here, &[file], bounds, &[Unprinted::DoesNotHappen]);
+    }
+    assert_eq!((tally.faults, tally.violated), (vec![], cases.len()));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_loop_names_the_starved_process_and_has_the_coins_that_make_it_fair() {
+    let here = folder("truthful-loop");
+    let design = source("testdata/reports/starved_reader.rs");
+    std::fs::write(here.join("a.rs"), &design).expect("the folder is writable");
+
+    let (_, text) = run(&here, "check a.rs -n 2 --phases 2", "");
+    for part in ["`served(p1)` need not hold", "why: reader = p1", "← coin true (no effect)"] {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+
+    // The saved loop is no longer one if its numbers fall.
+    run(&here, "explore a.rs --check -n 2 --phases 2 --save a.scenario", "");
+    let saved = std::fs::read_to_string(here.join("a.scenario")).expect("it was written");
+    assert!(saved.contains("heardof scenario 5") && saved.contains("coin p0"), "{saved}");
+    let is_open = || run(&here, "replay a.scenario a.rs", "").1.contains("`repeat` has no effect");
+    assert!(!is_open());
+    let falling = design.replace("rounds: u64", "rounds: i64").replace("+= 1", "-= 1");
+    std::fs::write(here.join("a.rs"), falling).expect("the folder is writable");
+    assert!(is_open());
+}
+
 /// Each design with the words that its report has, and those that it lacks.
 #[test]
 #[ignore = "slow"]
@@ -234,6 +317,7 @@ fn a_report_shows_the_step_that_is_the_bug() {
             "`p0.applied + 1 <= p0.length + 1` is false: 4 > 2",
             "`last",
         ),
+        ("latch.rs", "`old` is Held(\"a\", 1)", "p0"),
         ("paused_copy.rs -n 1", "paused: true ← request true", "left out"),
         ("two_fields_suffice.rs -n 1", "leads: true, has_lease: true ← request", "left out"),
     ] {

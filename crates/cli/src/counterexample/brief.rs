@@ -17,6 +17,7 @@ use heardof_core::ir::adversary::visible;
 use heardof_core::typed::{Effects, Typed};
 use heardof_core::{Datum, Pid};
 use heardof_explorer::diagnosis::{Message, Outline, Reason, Step};
+use heardof_explorer::repetition::Loop;
 
 /// The columns of a line.
 const WIDTH: usize = 100;
@@ -41,8 +42,8 @@ pub(crate) struct Brief<'a> {
     pub outline: &'a Outline,
     /// Why the run is a violation.
     pub reason: Option<&'a Reason>,
-    /// The index of the first round that repeats for ever.
-    pub loop_start: Option<usize>,
+    /// The rounds at the end that repeat for ever.
+    pub repeated: Option<Loop>,
     /// The phase that begins after the run and its coordinator, if the function that the run
     /// belongs to reads the coordinator.
     pub last_coordinator: Option<(usize, Pid)>,
@@ -71,7 +72,8 @@ impl Text {
 
 impl Brief<'_> {
     pub(crate) fn text(self, shared: Option<Shared<'_>>) -> String {
-        let Brief { run, loop_start, .. } = self;
+        let Brief { run, repeated, .. } = self;
+        let loop_start = repeated.map(|it| it.start);
         let has_coordinator =
             self.typed.visibly_has(self.typed.all_functions(), Effects::COORDINATOR);
         let has_phases =
@@ -107,8 +109,8 @@ impl Brief<'_> {
         }
         let (mut k, mut previous_phase) = (shared.map_or(0, |shared| shared.rounds), String::new());
         while k < run.rounds.len() {
-            if loop_start == Some(k) {
-                let text = Text::of("the following rounds repeat for ever");
+            if let Some(repeated) = repeated.filter(|it| it.start == k) {
+                let text = Text::of(repeated.mark());
                 rows.push(Row { round: "loop".into(), text, ..Row::default() });
             }
             let (mut steps, mut end) = (self.steps(k), k + 1);
@@ -249,7 +251,8 @@ impl Brief<'_> {
         groups(texts).into_iter().map(row).collect()
     }
 
-    fn causes_text(self, Step { causes, chosen, duplicates, .. }: &Step) -> Vec<String> {
+    fn causes_text(self, step: &Step) -> Vec<String> {
+        let Step { causes, chosen, duplicates, has_idle_coin, .. } = step;
         let texts = |messages: &[Message], prefix: &str| {
             let label = |message: &Message| match (
                 message.is_forged,
@@ -272,6 +275,7 @@ impl Brief<'_> {
         };
         let mut all = [texts(&causes.messages, ""), texts(&causes.lost, "lost ")].concat();
         all.extend(causes.coin.map(|coin| format!("coin {coin}")));
+        all.extend(has_idle_coin.then(|| "coin true (no effect)".into()));
         all.extend(causes.request.as_ref().map(|request| format!("request {request}")));
 
         let values = Vec::from_iter(chosen.iter().map(Datum::to_string));

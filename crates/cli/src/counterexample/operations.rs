@@ -11,11 +11,14 @@ use super::changes::{changes, fields};
 use heardof_check::Counterexample;
 use heardof_core::Datum;
 use heardof_core::ir::objects::claims::{Snapshot, split_request};
+use heardof_explorer::object::before_last_call;
 use serde_json::{Value, json};
 
 /// A step of the object.
 struct Step<'a> {
     before: &'a Datum,
+    /// The object between `advance` and `apply`, if the step has both.
+    advanced: Option<&'a Datum>,
     /// `None` without `advance`.
     time: Option<u64>,
     /// `None` for a timer.
@@ -35,16 +38,15 @@ fn steps<'a>(
     let mut steps = vec![];
     let mut last = first;
     let rounds = run.path.acts.iter().zip(&run.path.states[1..]).map(|(acts, after)| {
-        (
-            acts.first().and_then(|act| act.request.as_ref()),
-            after.now.first().and_then(Snapshot::of),
-        )
+        (acts.first().and_then(|act| act.request.as_ref()), after.now.first())
     });
-    for (request, after) in rounds.chain(run.stuck.as_ref().map(|_| (fatal, None))) {
+    for (request, state) in rounds.chain(run.stuck.as_ref().map(|_| (fatal, None))) {
         let (elapsed, operation) = request.map_or((0, None), split_request);
+        let after = state.and_then(Snapshot::of);
         if operation.is_some() || last.time.is_some() {
             steps.push(Step {
                 before: last.object,
+                advanced: operation.and(state).and_then(before_last_call),
                 time: last.time.map(|time| time.saturating_add(elapsed)),
                 operation,
                 answer: after.and_then(|after| Some(after.call?.1)),
@@ -66,7 +68,14 @@ pub(super) fn text(run: &Counterexample, fatal: Option<&Datum>) -> String {
         ["time", "operation", "answer", "object"].map(String::from),
         [shown(first.time), start.into(), String::new(), fields(first.object, &[]).join(", ")],
     ];
-    for Step { before, time, operation, answer, after } in steps {
+    for Step { mut before, advanced, time, operation, answer, after } in steps {
+        // A claim about the operation gets this object as `old`.
+        if let Some(advanced) = advanced.filter(|advanced| *advanced != before) {
+            let change = changes(before, advanced).join(", ");
+            rows.push([shown(time), "advance".into(), String::new(), change]);
+            before = advanced;
+        }
+
         let change = match after {
             None => "PANICS".into(),
             Some(after) if after == before => "no change".into(),

@@ -7,6 +7,7 @@ use crate::registry::Entry;
 use heardof_core::assumptions::{self, Assumption, Guarantee, Kind};
 use heardof_core::ir::adversary::is_calm;
 use heardof_core::ir::growth::{Growth, Place};
+use heardof_explorer::report::is_conjunct;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -27,6 +28,8 @@ impl Assumptions {
             true => Vec::from_iter(assumptions::of_object(&typed)),
             false => assumptions::of_typed(&typed),
         };
+
+        list.retain(|it| it.function.as_ref().is_none_or(|it| !is_conjunct(&typed.source, it)));
 
         // The proof is for an unknown object, so the text lacks the calculations of the real one.
         let objects = entry.components().iter().filter(|inner| inner.is_object());

@@ -71,8 +71,10 @@ pub(crate) fn assumptions(problem: &Problem) -> String {
 /// reasons of failures.
 pub(crate) fn requirements_by_status(entry: &Entry, judgement: &Judgement<'_>) -> String {
     let is_shown = |(requirement, status): &&(&Requirement, Status)| {
+        let (algorithm, name) = (entry.machine.algorithm(), &requirement.name);
         !status.is_settled()
-            || super::object::is_shown(entry.machine.algorithm(), &requirement.name)
+            || super::object::is_shown(algorithm, name)
+                && !heardof_explorer::report::is_conjunct(algorithm, name)
     };
     let mut groups: Vec<(String, Vec<&str>)> = vec![];
     for (requirement, status) in judgement.requirements.iter().filter(is_shown) {

@@ -10,6 +10,7 @@ use super::outboxes::sending_rounds;
 use super::scene::{Scene, with_fields_of};
 use super::short_run::{Goal, Omission, ShortRun, Taken, chosen_values};
 use super::{Reason, outboxes};
+use crate::scenario::model::predicates_read_coins;
 use heardof_check::{Counterexample, ReplayError, Violation, ViolationKind};
 use heardof_core::history::Object;
 use heardof_core::ir::adversary::is_hidden;
@@ -47,6 +48,8 @@ pub struct Step {
     pub is_partial: bool,
     /// The senders whose late message has already arrived in an earlier round.
     pub duplicates: Vec<Pid>,
+    /// Whether its coin is true and is no cause, in a loop whose assumptions read coins.
+    pub has_idle_coin: bool,
 }
 
 /// Why a run has no outline.
@@ -61,13 +64,13 @@ pub enum OutlineError {
 impl Outline {
     /// All steps with a change or a cause.
     pub fn of_run(machine: &dyn Machine, run: &Counterexample) -> Result<Outline, OutlineError> {
-        Outline::new(machine, run, None, None)
+        Outline::new(machine, (run, None), None, None)
     }
 
     /// The steps that a violation of safety needs, or else all. `reason` is its own.
     pub(super) fn of_violation(
         machine: &dyn Machine,
-        Violation { property, kind, run, .. }: &Violation,
+        Violation { property, kind, run, loop_start, .. }: &Violation,
         reason: Option<&Reason>,
     ) -> Result<Outline, OutlineError> {
         let algorithm = machine.algorithm();
@@ -76,6 +79,8 @@ impl Outline {
 
         let goal = match (kind, spec) {
             _ if run.n * run.rounds.len() > MAX_SHORTENED_STEPS => None,
+            // The views show every operation of an object.
+            _ if algorithm.is_object() => None,
             // What keeps a run from terminating is often a step that does not happen. A
             // counterexample to induction is only one round.
             (ViolationKind::Liveness | ViolationKind::Stuck | ViolationKind::Induction, _)
@@ -83,12 +88,12 @@ impl Outline {
             _ if spec == algorithm.linearizable() => object().map(Box::new).map(Goal::History),
             (_, Some(spec)) => reason.map(|reason| Goal::Claim(spec, &reason.reads)),
         };
-        Outline::new(machine, run, reason, goal)
+        Outline::new(machine, (run, *loop_start), reason, goal)
     }
 
     fn new(
         machine: &dyn Machine,
-        run: &Counterexample,
+        (run, loop_start): (&Counterexample, Option<usize>),
         reason: Option<&Reason>,
         goal: Option<Goal<'_>>,
     ) -> Result<Outline, OutlineError> {
@@ -109,7 +114,9 @@ impl Outline {
         let sent = queues.map(|field| field.name).filter(is_sent).collect();
 
         let text = Interpreted::of(machine);
-        let narrator = Narrator { run, scenes, text, fields, sent, outboxes };
+        let assumes_coins = machine.typed_program().is_ok_and(|it| predicates_read_coins(&it));
+        let idle_coins_from = loop_start.filter(|_| assumes_coins);
+        let narrator = Narrator { run, scenes, text, fields, sent, outboxes, idle_coins_from };
         narrator.outline(goal).map_err(OutlineError::Stuck)
     }
 }
@@ -124,6 +131,8 @@ struct Narrator<'a> {
     /// The collections among them that `send` reads.
     sent: Vec<&'static str>,
     outboxes: Vec<&'static str>,
+    /// The index of the round from which every true coin is shown.
+    idle_coins_from: Option<usize>,
 }
 
 impl Narrator<'_> {
@@ -177,7 +186,7 @@ impl Narrator<'_> {
 
         let step = self.step(k, p, causes(&self.scenes[..=k], p)?, &self.fields)?;
         let is_idle = step.after == self.run.states_before(k)[p.index()];
-        Ok((!is_idle || step.causes != Causes::default()).then_some(step))
+        Ok((!is_idle || step.causes != Causes::default() || step.has_idle_coin).then_some(step))
     }
 
     fn short_step(
@@ -227,6 +236,9 @@ impl Narrator<'_> {
             fills_outbox: self.outboxes.iter().any(|field| is_filled(field) && is_new(field)),
             is_partial: self.fields.iter().any(|field| after.field(field) != real.field(field)),
             duplicates: late.filter(|it| self.has_arrived(k, p, it)).map(|it| it.from).collect(),
+            has_idle_coin: self.idle_coins_from.is_some_and(|first| first <= k)
+                && scene.acts[p.index()].coin
+                && causes.coin.is_none(),
             unrenewed: before.clone(),
             chosen,
             causes,

@@ -15,12 +15,14 @@ mod fact;
 mod scope;
 mod source;
 mod walk;
+mod written;
 
 use crate::expression::Systems;
 use fact::Judge;
 use heardof_core::Pid;
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Interpreted, Machine, Subject};
+use heardof_core::system::SystemData;
 use scope::Scope;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -29,7 +31,7 @@ use std::collections::BTreeSet;
 const MAX_FACTS: usize = 8;
 const MAX_VALUES: usize = 12;
 
-/// Fields of processes.
+/// Fields of processes, or of the object.
 type Reads = BTreeSet<(Pid, &'static str)>;
 
 #[derive(Clone, PartialEq, Debug, Default)]
@@ -44,29 +46,42 @@ pub struct Reason {
 
 impl Reason {
     /// `None` unless the function `spec` has a text, and is false of this state or step. `machine`
-    /// is what the tools run for the `written` algorithm.
+    /// is what the tools run for the `written` algorithm. If the run ends in a loop, `lap` has the
+    /// states of that loop.
     pub fn new(
         written: &Algorithm,
         machine: &dyn Machine,
         spec: usize,
         subject: Subject<'_>,
+        lap: &[&SystemData],
     ) -> Option<Reason> {
         // The history of the clients explains `linearizable`.
         if machine.algorithm().linearizable() == Some(spec) {
             return None;
         }
 
-        let text = Interpreted::of(machine);
-        let program = text.program().ok()?;
-        let function = &program.typed().specs[spec].function;
-        let scope = Scope::new(program, &function.params, subject)?;
-        let found = walk::why_false(scope, function.body.as_ref().ok()?)?;
-
         let systems = match subject {
             Subject::Step(old, now) => Systems { old: Some(old), now, sets: None },
             Subject::State(now) => Systems { old: None, now, sets: None },
             _ => return None,
         };
+        let text = Interpreted::of(machine);
+        let program = text.program().ok()?;
+        let spec = &program.typed().specs[spec];
+        let mut scope = Scope::new(program, &spec.function.params, subject)?;
+
+        let length = written.rounds.len();
+        let lap = Vec::from_iter(lap.iter().copied().filter(|it| it.round.is_multiple_of(length)));
+        let formula = match written.is_object() {
+            true => written::of_object(&mut scope, spec, systems)?,
+            false => written::of_starved_process(&mut scope, (program, spec), &lap).or(spec
+                .function
+                .body
+                .as_ref()
+                .ok())?,
+        };
+        let found = walk::why_false(scope, formula)?;
+
         let unexplained =
             if found.facts.is_empty() { found.reads.clone() } else { found.unprinted };
         let facts = Judge { written, machine, systems }.confirmed(found.facts, unexplained);

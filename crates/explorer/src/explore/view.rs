@@ -320,10 +320,7 @@ fn verdict(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
             (Verdict::Violated, format!("✗ {}, as the scenario expects", line(expected)))
         }
     };
-    if let Some(frame) = run.loop_frame(model) {
-        let first = run.scenario().setup.first_round() + frame;
-        headline += &format!("; the run repeats for ever from round {first}");
-    }
+    headline.extend(run.closed_loop(model).map(|repeated| format!("; {}", repeated.clause())));
 
     let others: Vec<&Placed> = report
         .findings

@@ -8,6 +8,7 @@
 //!
 //! States are strings, one for each field.
 
+use crate::repetition::Loop;
 use heardof_core::{Datum, Pid, Sort, ir, roles};
 
 /// A run with what is said about it.
@@ -170,11 +171,8 @@ pub struct Mark {
 }
 
 impl Mark {
-    /// The rounds from `first` on repeat for ever.
-    pub(crate) fn of_loop(first: usize) -> Mark {
-        Mark {
-            after: first, process: None, says: "↻ the following rounds repeat for ever".into()
-        }
+    pub(crate) fn of_loop(repeated: Loop) -> Mark {
+        Mark { after: repeated.start, process: None, says: format!("↻ {}", repeated.mark()) }
     }
 }
 

@@ -4,10 +4,12 @@
 //! sets. The messages sent, the messages lost, and every state follow from them.
 
 use super::story::{End, Field, Late, Mark, Message, Process, Round, Run, State, Step};
+use crate::object::{request_text, shown_fields, shown_values};
+use crate::repetition::Loop;
 use heardof_check::Violation;
 use heardof_core::datum::Datum;
 use heardof_core::ir::Algorithm;
-use heardof_core::ir::adversary::{Choices, Extension, is_hidden, visible};
+use heardof_core::ir::adversary::{Choices, Extension};
 use heardof_core::machine::{Compiled, Machine, Stuck};
 use heardof_core::round::{self, Act, Outboxes};
 use heardof_core::system::SystemData;
@@ -64,8 +66,15 @@ pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, St
     }
 
     let after = if found.rounds.is_empty() { 0 } else { found.end().round };
-    teller.run.marks.extend(violation.loop_start.map(Mark::of_loop));
+    teller.run.marks.extend(Loop::of(violation).map(Mark::of_loop));
     teller.run.marks.push(match &found.stuck {
+        Some(_) if machine.algorithm().is_object() => {
+            let fatal = violation.request.as_ref();
+            let fatal =
+                fatal.map(|it| format!(" in {}", request_text(machine.algorithm(), it, None)));
+            let says = format!("✗ the object panics{}", fatal.unwrap_or_default());
+            Mark { after, process: None, says }
+        }
         Some((p, why)) => Mark {
             after,
             process: Some(p.index()),
@@ -170,9 +179,11 @@ fn read(text: &str, sort: &Sort) -> Result<Datum, Stuck> {
 
 /// The visible fields of a state as texts.
 pub fn texts(state: Option<&Datum>) -> State {
-    match state.map(visible) {
+    match state {
         None => vec![],
-        Some(Datum::Struct(_, _, values)) => values.iter().map(Datum::to_string).collect(),
+        Some(state @ Datum::Struct(..)) => {
+            shown_values(state).iter().map(|(_, value)| value.to_string()).collect()
+        }
         Some(other) => vec![other.to_string()],
     }
 }
@@ -204,8 +215,7 @@ impl<'a> Teller<'a> {
         parameters: &'a Datum,
         states: Vec<Option<Datum>>,
     ) -> Teller<'a> {
-        let a = machine.algorithm();
-        let fields = a.fields.iter().filter(|f| !is_hidden(f.name)).map(Field::from).collect();
+        let fields = shown_fields(machine.algorithm()).iter().map(Field::from).collect();
         let processes = states
             .iter()
             .map(|state| Process { start: texts(state.as_ref()), ..Process::default() })
@@ -339,16 +349,18 @@ impl<'a> Teller<'a> {
         let choices = Choices::in_round(k, act.request.as_ref());
         (step.acts, step.coin, step.ties) =
             (true, has_tossed.then_some(act.coin), act.ties.clone());
-        step.request = choices.request.as_ref().map(Datum::to_string);
         step.restarts = choices.restarts;
 
-        match self.compiled.zip(*digest) {
+        let after = match self.compiled.zip(*digest) {
             Some((machine, digest)) => {
                 let (state, at) = (&round.before[p.index()], round.moment(p, act));
                 trace::recorded_update(machine, k, state, &mailbox, &at, digest)
             }
             None => round.update(p, act, &mailbox).state,
-        }
+        }?;
+        let algorithm = self.machine.algorithm();
+        step.request = choices.request.map(|it| request_text(algorithm, &it, Some(&after)));
+        Ok(after)
     }
 }
 

@@ -6,6 +6,8 @@
 use crate::Verdict;
 use heardof_check::limits::{Cause, Incomplete};
 use heardof_check::{Assessment, Limit, Requirement, Status, Violation};
+use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::is_calm;
 
 pub fn verdict<R>(assessment: &Assessment<R>, violations: &[Violation]) -> Verdict {
     match (violations.is_empty(), assessment.holds()) {
@@ -13,6 +15,12 @@ pub fn verdict<R>(assessment: &Assessment<R>, violations: &[Violation]) -> Verdi
         (true, true) => Verdict::Holds,
         (true, false) => Verdict::Undecided,
     }
+}
+
+/// Whether the tools have made the function `name` of the conjunct `ho.is_calm()` of a written
+/// predicate. A report names only that predicate.
+pub fn is_conjunct(algorithm: &Algorithm, name: &str) -> bool {
+    name.ends_with(".is_calm") && algorithm.spec(name).is_some_and(|it| is_calm(&it.function.name))
 }
 
 /// One line for each status and reason, with the names of its functions; then why the check is

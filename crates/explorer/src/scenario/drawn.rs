@@ -9,6 +9,7 @@ use super::run::{Report, Run};
 use super::step::{Frame, Round, last_sent};
 use super::{Earlier, Link};
 use crate::diagnosis::outboxes;
+use crate::object::{request_text, shown_fields};
 use crate::page::story::{self, End, Field, Late, Mark, Message, Process, State, Step};
 use crate::page::tell::texts;
 use crate::page::terse;
@@ -67,10 +68,10 @@ pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>
             says: format!("✗ {name}"),
         }));
     }
-    marks.extend(run.loop_frame(model).map(|frame| Mark::of_loop(first.state.round + frame)));
+    marks.extend(run.closed_loop(model).map(Mark::of_loop));
 
     story::Run {
-        fields: algorithm.fields.iter().map(Field::from).collect(),
+        fields: shown_fields(algorithm).iter().map(Field::from).collect(),
         processes: Pid::all(n).map(process).collect(),
         rounds: rounds().map(round).collect(),
         marks,
@@ -108,6 +109,7 @@ fn step(model: &Model<'_>, run: &Run, index: usize, round: &Round, to: Pid) -> S
         let text = round.sent(from, to)?.to_string();
         Some(Message { from: from.index(), text, forged: false, late: None })
     });
+    let after = (!round.is_stuck).then(|| &frame.state.now[to.index()]);
     Step {
         acts,
         is_down,
@@ -116,7 +118,7 @@ fn step(model: &Model<'_>, run: &Run, index: usize, round: &Round, to: Pid) -> S
         missed: missed.collect(),
         coin: round.tossed[to.index()].then_some(round.sets.coins[to.index()]),
         ties: round.scripts[to.index()].clone(),
-        request: round.request(to).as_ref().map(ToString::to_string),
+        request: round.request(to).map(|it| request_text(model.algorithm(), &it, after)),
         restarts: round.restarted().contains(&to),
         after: state(frame, to),
     }

@@ -77,9 +77,9 @@ pub fn role(spec: &SpecText) -> Option<Role> {
             Some(Role::Observation)
         }
         SpecKind::RestartLimit => Some(Role::Assumption),
-        SpecKind::Sometimes => Some(Role::Observation),
+        SpecKind::Sometimes | SpecKind::TerminationOfEach => Some(Role::Observation),
         // One round says nothing about these.
-        SpecKind::Fair { .. } | SpecKind::TerminationOfEach | SpecKind::Rank { .. } => None,
+        SpecKind::Fair { .. } | SpecKind::Rank { .. } => None,
         SpecKind::Helper => None,
     }
 }
@@ -154,6 +154,8 @@ impl<'a> Point<'a> {
     ) -> (Values, Vec<Finding>) {
         let algorithm = machine.algorithm();
         let specs = algorithm.specs.iter().enumerate();
+        let demands_calm =
+            |k: usize| machine.typed_program().is_ok_and(|typed| typed.specs[k].demands_calm());
         let evaluate = |(k, spec): (usize, &SpecText)| {
             let subject = self.subject(algorithm, spec)?;
             Some(match self.reached {
@@ -161,6 +163,8 @@ impl<'a> Point<'a> {
                 Reached::Round { .. } if is_calm(&spec.function.name) => calm.ok_or_else(|| {
                     Stuck::Sort("the late messages and restarts of the round are unknown".into())
                 }),
+                // The evaluator also takes the conjunct `ho.is_calm()` for true.
+                _ if calm == Some(false) && demands_calm(k) => Ok(false),
                 // Without a history, the formula can only refute it.
                 _ if algorithm.linearizable() == Some(k) => linearizable
                     .clone()

@@ -9,6 +9,7 @@
 use super::model::Model;
 use super::run::Run;
 use super::step::Frame;
+use crate::repetition::Laps;
 use heardof_core::datum::shown_field;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, schedule};
@@ -43,8 +44,10 @@ pub fn trace(model: &Model<'_>, run: &Run) -> String {
         "source": subject.file.as_ref().unwrap_or(&subject.algorithm), "description": format!("A run of {}, exported by Heardof", algorithm.name),
     });
     let states: Vec<String> = states.iter().enumerate().map(indexed).collect();
-    let lasso =
-        run.loop_frame(model).map_or(String::new(), |index| format!(",\n\"loop\": {index}"));
+    // The format has only loops between equal states.
+    let repeated = run.closed_loop(model).filter(|it| it.laps == Laps::Equal);
+    let index = repeated.map(|it| it.start - run.scenario().setup.first_round());
+    let lasso = index.map_or(String::new(), |index| format!(",\n\"loop\": {index}"));
     format!(
         "{{\n\"#meta\": {meta},\n\"vars\": {},\n\"states\": [\n{}\n]{lasso}\n}}\n",
         json!(variables),

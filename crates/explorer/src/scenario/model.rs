@@ -85,16 +85,13 @@ impl<'a> Model<'a> {
                 .collect()
         };
         let specs = || typed.iter().flat_map(|typed| &typed.specs);
-        let mut predicates = specs()
-            .filter(|spec| matches!(spec.kind, SpecKind::Safety | SpecKind::Liveness { .. }));
         Model {
             evaluator,
             machines: (0..usize::from(u8::MAX) + 2).map(|_| OnceLock::new()).collect(),
             evaluated: Cell::new(0),
             clients: typed.as_deref().and_then(Clients::of),
             effects: (0..rounds).map(of_round).collect(),
-            predicates_read_coins: predicates
-                .any(|spec| spec.function.effects().contains(Effects::COIN)),
+            predicates_read_coins: typed.as_deref().is_some_and(predicates_read_coins),
             has_safety_predicate: specs().any(|spec| spec.kind == SpecKind::Safety),
             assumes_crashes: typed.as_deref().is_some_and(Typed::models_crashes),
             has_coordinator: typed.as_ref().is_some_and(|typed| {
@@ -176,6 +173,14 @@ impl<'a> Model<'a> {
     }
 }
 
+/// Whether a coin can matter although no process reads it.
+pub(crate) fn predicates_read_coins(typed: &Typed) -> bool {
+    typed.specs.iter().any(|spec| {
+        matches!(spec.kind, SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Fair { .. })
+            && spec.function.effects().contains(Effects::COIN)
+    })
+}
+
 /// Reads a value for a system of `n` processes.
 pub fn value(text: &str, sort: &Sort, n: usize) -> Result<Datum, String> {
     let value =
@@ -190,12 +195,4 @@ pub fn value(text: &str, sort: &Sort, n: usize) -> Result<Datum, String> {
         _ => {}
     });
     outside.map_or(Ok(value), |p| Err(format!("there is no process {p}")))
-}
-
-/// The fields of a state, with their names.
-pub fn fields<'a>(
-    algorithm: &'a Algorithm,
-    state: &'a Datum,
-) -> impl Iterator<Item = (&'static str, &'a Datum)> {
-    algorithm.fields.iter().filter_map(|field| Some((field.name, state.field(field.name)?)))
 }

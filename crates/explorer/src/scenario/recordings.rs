@@ -213,6 +213,10 @@ pub fn recordings(model: &Model<'_>, run: &Run) -> Result<Vec<(Pid, String)>, Co
         return Err(refused("it has a `restart`, and real processes keep their whole state"));
     } else if run.scenario().rounds.iter().any(|choices| !choices.picks.is_empty()) {
         return Err(refused("it has a `pick`, and real processes resolve ties in their own way"));
+    } else if let Some((p, round)) = run.first_blocked(model) {
+        return Err(refused(&format!(
+            "`ready` blocks {p} in round {round}, so it would wait there"
+        )));
     }
     let recording = |id: Pid| -> Result<(Pid, String), Stuck> {
         let input = setup

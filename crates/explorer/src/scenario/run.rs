@@ -4,7 +4,7 @@
 //! evaluates one round.
 
 use super::findings::{Finding, Kind, Role, function, role};
-use super::model::{Model, fields, value};
+use super::model::{Model, value};
 use super::start::start;
 use super::step::{Frame, step};
 use super::text::address;
@@ -12,6 +12,8 @@ use super::{Choices, Expectation, Scenario, Subject};
 use crate::Verdict;
 use crate::diagnosis::Reason;
 use crate::diagnosis::notes::premise_note;
+use crate::object::shown_values;
+use crate::repetition::Loop;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind};
 use heardof_core::machine::{self, Machine};
 use heardof_core::{Datum, Pid};
@@ -92,18 +94,32 @@ impl Run {
         let last = scenario.rounds.last_mut();
         let expected = last.map_or(&mut scenario.setup.expected, |last| &mut last.expected);
         expected.push(Expectation::Holds(violation.property.clone()));
-        // A scenario repeats only between equal states.
-        scenario.loop_from = violation.loop_start.filter(|_| !violation.loop_grows);
+        scenario.repeated = Loop::of(violation);
         self.replace(model, scenario);
     }
 
-    /// The frame to which the last one returns. An edit may have opened the loop of the scenario.
-    pub(crate) fn loop_frame(&self, model: &Model<'_>) -> Option<usize> {
-        let index = self.scenario.loop_from?.checked_sub(self.scenario.setup.first_round())?;
-        let [first, .., last] = self.frames().get(index..)? else { return None };
+    /// The loop of the scenario, unless an edit has opened it.
+    pub(crate) fn closed_loop(&self, model: &Model<'_>) -> Option<Loop> {
+        let repeated = self.scenario.repeated?;
+        let [first, .., last] = self.lap(repeated)? else { return None };
+        let algorithm = self.machine(model).algorithm();
+
         let is_whole =
-            (last.state.round - first.state.round).is_multiple_of(model.algorithm().rounds.len());
-        (is_whole && !last.is_stuck() && first.state.now == last.state.now).then_some(index)
+            (last.state.round - first.state.round).is_multiple_of(algorithm.rounds.len());
+        let returns = repeated.connects(algorithm, &first.state.now, &last.state.now);
+        (is_whole && !last.is_stuck() && returns).then_some(repeated)
+    }
+
+    /// The frames from the start of a loop on.
+    fn lap(&self, repeated: Loop) -> Option<&[Frame]> {
+        self.frames().get(repeated.start.checked_sub(self.scenario.setup.first_round())?..)
+    }
+
+    /// The first process whose `ready` blocks, and the number of that round.
+    pub(super) fn first_blocked(&self, model: &Model<'_>) -> Option<(Pid, usize)> {
+        self.frames().array_windows().find_map(|[before, after]| {
+            Some((after.first_blocked(self.machine(model), &before.state)?, before.state.round))
+        })
     }
 
     /// Changes to another scenario of the same model.
@@ -237,7 +253,7 @@ impl Run {
                 .filter(|_| self.frames.is_ok())
                 .filter_map(|name| self.always(model, name)),
         );
-        if self.scenario.loop_from.is_some() && self.loop_frame(model).is_none() {
+        if self.scenario.repeated.is_some() && self.closed_loop(model).is_none() {
             let text = "`repeat` has no effect: the run does not return to that state";
             findings.push((None, Finding::new(Kind::Note, text)));
         }
@@ -280,7 +296,9 @@ impl Run {
             (Speaks::Step, [.., old, new]) => machine::Subject::Step(&old.state, &new.state),
             _ => return None,
         };
-        Reason::new(model.algorithm(), machine, spec, subject)
+        let lap = self.closed_loop(model).and_then(|it| self.lap(it)).unwrap_or_default();
+        let lap = Vec::from_iter(lap.iter().map(|frame| &frame.state));
+        Reason::new(model.algorithm(), machine, spec, subject, &lap)
     }
 
     /// What the views say below a finding: its reason, and what it does not mean.
@@ -368,7 +386,8 @@ impl Run {
                 algorithm.fields.iter().any(|field| field.output && field.name == name)
             };
             for process in Pid::all(state.now.len()).filter(|p| !state.byzantine.contains(p)) {
-                let outputs = fields(algorithm, &state.now[process.index()])
+                let outputs = shown_values(&state.now[process.index()])
+                    .into_iter()
                     .filter(|(name, _)| is_output(name));
                 choices.expected.extend(outputs.map(|(name, is)| Expectation::Field {
                     process,

@@ -5,9 +5,9 @@
 use super::adversary::{having_sent, unchecked_claims, with_hidden_fields};
 use super::findings::{Finding, Kind, Point, Reached};
 use super::model::{Model, value};
-use super::step::Frame;
+use super::step::{Frame, step};
 use super::text::sent_statement;
-use super::{LateSetup, MAX_PROCESSES, Origin, Sent, Setup};
+use super::{Choices, LateSetup, MAX_PROCESSES, Origin, Sent, Setup};
 use heardof_core::datum::leak_names;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, schedule};
@@ -23,6 +23,9 @@ const SIZES: [usize; 9] = [3, 4, 5, 6, 7, 8, 9, 2, 1];
 
 /// How many input vectors are drawn in search of one that satisfies `#[initial]`.
 const DRAWS: usize = 1000;
+
+/// The most parameters of one size that are tried in search of some with which a round ends.
+const MAX_TRIED_PARAMETERS: usize = 64;
 
 /// The most values of a sort that are enumerated.
 const MAX_VALUES: u128 = 4096;
@@ -266,7 +269,7 @@ pub fn examples(sort: &Sort, n: usize) -> Vec<Datum> {
 
 /// A setup with `n` processes and the `fixed` parameters that satisfies the assumptions, if one is
 /// found. It prefers a process of each role, parameters without a zero, so that there are faults to
-/// choose, and different inputs.
+/// choose, and different inputs. Parameters with which `ready` blocks at once come last.
 pub fn suggested(model: &Model<'_>, n: Option<usize>, fixed: &[(String, Datum)]) -> Option<Setup> {
     let sizes = n.map_or(SIZES.to_vec(), |n| vec![n]);
     let roles = heardof_check::run::role_sizes(model.algorithm(), fixed);
@@ -287,15 +290,29 @@ pub fn suggested(model: &Model<'_>, n: Option<usize>, fixed: &[(String, Datum)])
         };
         roles.preferred(if admissible.is_empty() { drawn() } else { admissible })
     };
-    let attempt = |n: usize, is_wanted: &dyn Fn(&Datum) -> bool| {
-        with_inputs(model, n, candidates(n).iter().find(|all| is_wanted(all))?)
+    let attempt = |n: usize, is_wanted: &dyn Fn(&Datum) -> bool, may_block: bool| {
+        let mut wanted = candidates(n).into_iter().filter(is_wanted).take(MAX_TRIED_PARAMETERS);
+        with_inputs(model, n, &wanted.find(|all| may_block || !blocks_at_once(model, n, all))?)
     };
     let is_demanding = |parameters: &Datum| !crate::parameters::has_zero(parameters);
     let wishes: [&dyn Fn(&Datum) -> bool; 4] =
         [&|it| roles.fills(it) && is_demanding(it), &|it| roles.fills(it), &is_demanding, &|_| {
             true
         }];
-    wishes.into_iter().find_map(|wish| sizes.iter().find_map(|n| attempt(*n, wish)))
+    [false, true].into_iter().find_map(|may_block| {
+        wishes.into_iter().find_map(|wish| sizes.iter().find_map(|n| attempt(*n, wish, may_block)))
+    })
+}
+
+/// Whether `ready` blocks a process in a first round without faults.
+fn blocks_at_once(model: &Model<'_>, n: usize, parameters: &Datum) -> bool {
+    let inputs = input_texts(examples(&model.algorithm().input, n).into_iter().cycle().take(n));
+    let setup = Setup { n, parameters: parameter_texts(parameters), inputs, ..Setup::default() };
+    let Ok(first) = start(model, &setup, &LateSetup::default()) else { return false };
+
+    let machine = model.machine(&setup, None);
+    let next = step(model, machine, std::slice::from_ref(&first), &Choices::default());
+    next.first_blocked(machine, &first.state).is_some()
 }
 
 fn with_inputs(model: &Model<'_>, n: usize, parameters: &Datum) -> Option<Setup> {

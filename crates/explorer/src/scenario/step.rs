@@ -20,7 +20,7 @@ use heardof_core::round::{self, Act};
 use heardof_core::signatures::Knowledge;
 use heardof_core::system::SystemData;
 use heardof_core::trace::inadmissible;
-use heardof_core::{Datum, Faults, Outbox, Pid, Set};
+use heardof_core::{Datum, Faults, Outbox, Pid, Progress, Set};
 use std::collections::BTreeMap;
 
 /// A point of a run: the start, or the end of a round.
@@ -62,6 +62,12 @@ pub struct Outcome {
 }
 
 impl Frame {
+    /// The first process whose `ready` blocks in the round that has led here from `before`.
+    pub(super) fn first_blocked(&self, machine: &dyn Machine, before: &SystemData) -> Option<Pid> {
+        let round = self.round.as_ref().filter(|round| !round.is_stuck)?;
+        round.sets.active.iter().copied().find(|p| round.blocks(machine, before, *p))
+    }
+
     pub(crate) fn point(&self) -> super::clients::Point<'_> {
         (&self.state, self.round.as_ref().map(Round::taken))
     }
@@ -140,6 +146,14 @@ impl Round {
             Act::new(Set::new(), self.sets.coins[p.index()], self.requests[p.index()].clone());
         act.ties.clone_from(&self.scripts[p.index()]);
         act
+    }
+
+    /// Whether `ready` returns `Block` for the mailbox of `p`. The model goes on, and a real process
+    /// does not.
+    pub(crate) fn blocks(&self, machine: &dyn Machine, before: &SystemData, p: Pid) -> bool {
+        let (round, act) = (self.plain(machine, before), self.act(p));
+        let (state, mailbox) = (&before.now[p.index()], &self.mailboxes[p.index()]);
+        machine.ready(round.place, state, mailbox, &round.moment(p, &act)) == Ok(Progress::Block)
     }
 
     /// The results of `update` at `p` for every way to resolve ties and choices, in the order of
@@ -428,7 +442,10 @@ impl Step<'_> {
         self.round.tossed[p.index()] |= at.drew.get() || outcome.has_tossed;
         self.round.scripts[p.index()] = outcome.tape.script();
         self.unless_stuck(format_args!("`ready` of {p}"), ready.map_or(Ok(()), Err))?;
-        self.unless_stuck(format_args!("`update` of {p}"), outcome.state)
+        match self.machine.algorithm().is_object() {
+            true => self.unless_stuck(format_args!("the step of the object"), outcome.state),
+            false => self.unless_stuck(format_args!("`update` of {p}"), outcome.state),
+        }
     }
 
     /// Reports the choices that the round has not consumed.

@@ -8,6 +8,7 @@ use super::{
     Choices, Earlier, Expectation, LateSetup, Link, MAX_BYTES, MAX_PROCESSES, MAX_ROUNDS, Origin,
     Scenario, Sent, Setup, Subject, Transition,
 };
+use crate::repetition::{Laps, Loop};
 use heardof_check::scope::counted;
 use heardof_core::Pid;
 use heardof_core::ir::Algorithm;
@@ -29,7 +30,7 @@ const STATEMENTS: [(&str, &str); 26] = [
     ("initially", "initially p0 = Paxos { vote: None }"),
     ("missed", "missed p1 p2"),
     ("sent", "sent p0 to p1 in Vote = Some(7)"),
-    ("repeat", "repeat from phase 2 Vote"),
+    ("repeat", "repeat from phase 2 Vote` or `repeat with larger numbers from phase 2 Vote"),
     ("phase", "phase 0 Vote"),
     ("lose", "lose p0 to p1 p2"),
     ("cut", "cut p0 to p1 p2"),
@@ -110,10 +111,10 @@ fn body(text: &str) -> Result<(Subject, impl Iterator<Item = (usize, &str)>), Ma
     };
     let first = lines.next();
     match first.map(|(_, line)| line.split_whitespace().collect::<Vec<_>>()).as_deref() {
-        Some(["heardof", "scenario", "1" | "2" | "3" | "4"]) => {}
+        Some(["heardof", "scenario", "1" | "2" | "3" | "4" | "5"]) => {}
         Some(["heardof", "scenario", version]) => {
             let problem = format!(
-                "the scenario has version {}, and this program reads versions 1 to 4",
+                "the scenario has version {}, and this program reads versions 1 to 5",
                 shown(version)
             );
             return Err(Malformed { line: first.map(|(line, _)| line), problem });
@@ -348,10 +349,15 @@ impl Parser<'_> {
                 self.scenario.setup.origin =
                     Some(Origin { round: self.round_number(round)?, ..Origin::default() });
             }
-            (["repeat", "from", "phase", round @ ..], None)
-                if self.scenario.loop_from.is_none() =>
+            (["repeat", "from", "phase", round @ ..], None) if self.scenario.repeated.is_none() => {
+                let start = self.round_number(round)?;
+                self.scenario.repeated = Some(Loop { start, laps: Laps::Equal });
+            }
+            (["repeat", "with", "larger", "numbers", "from", "phase", round @ ..], None)
+                if self.scenario.repeated.is_none() =>
             {
-                self.scenario.loop_from = Some(self.round_number(round)?);
+                let start = self.round_number(round)?;
+                self.scenario.repeated = Some(Loop { start, laps: Laps::Growing });
             }
             (["state", p], Some(value)) => {
                 self.process(p).and_then(|p| once(&mut self.origin()?.states, p, value))?
@@ -552,13 +558,14 @@ pub fn pick_statement(p: Pid, script: &[usize]) -> String {
 }
 
 /// The oldest version of the format that has all statements of `scenario`, so that as many releases
-/// as possible can read it. Version 2 adds crashes, 3 late messages and restarts, and 4 a loop.
+/// as possible can read it. Version 2 adds crashes, 3 late messages and restarts, 4 a loop, and 5 a
+/// loop with larger numbers.
 fn version(scenario: &Scenario) -> u32 {
     let is_disturbed =
         |round: &Choices| round.late().next().is_some() || !round.restarts.is_empty();
 
-    if scenario.loop_from.is_some() {
-        4
+    if let Some(Loop { laps, .. }) = scenario.repeated {
+        if laps == Laps::Growing { 5 } else { 4 }
     } else if scenario.late != LateSetup::default() || scenario.rounds.iter().any(is_disturbed) {
         3
     } else if scenario.rounds.iter().any(|round| !round.transitions.is_empty()) {
@@ -597,9 +604,10 @@ pub(crate) fn head(scenario: &Scenario, algorithm: &Algorithm) -> String {
         lines.extend((!missed.is_empty()).then(|| format!("missed {}", listed(missed))));
         lines.extend(late.sent.iter().map(|sent| sent_statement(algorithm, sent)));
     }
-    lines.extend(
-        scenario.loop_from.map(|round| format!("repeat from {}", address(algorithm, round))),
-    );
+    lines.extend(scenario.repeated.map(|Loop { start, laps }| {
+        let growth = if laps == Laps::Growing { " with larger numbers" } else { "" };
+        format!("repeat{growth} from {}", address(algorithm, start))
+    }));
     lines.extend(always.iter().map(|name| format!("expect always {name}")));
     lines.extend(expected.iter().map(Expectation::to_string));
     lines.join("\n") + "\n"

@@ -102,6 +102,12 @@ impl Case {
     }
 }
 
+/// An object whose claim is false, if this seed gives one.
+pub fn wrong_object(seed: u64) -> Option<String> {
+    let case = Case::new(seed);
+    (!case.holds()).then(|| case.source())
+}
+
 #[test]
 #[ignore = "slow"]
 fn false_claims_of_each_form_are_refuted_and_never_proved() {

@@ -5,6 +5,8 @@ use super::{SAMPLER, expect, prepared, serve, write};
 use heardof_test_support::by_tier;
 use serde_json::{Value, json};
 
+const BLOCKS: &str = "<code>ready</code> blocks";
+
 /// Performs an action whose page has to contain `part`, and returns that page.
 #[track_caller]
 pub fn shows(server: &mut Server, action: Value, part: &str) -> String {
@@ -29,9 +31,10 @@ fn every_algorithm_takes_ten_steps_that_the_replay_of_recordings_confirms() {
         let (name, mut server) = (&entry.name, serve(&here, &entry.name));
         for round in 1..10 {
             shows(&mut server, json!({ "do": "next" }), &format!("Round {round} <b>"));
-            // A loss that breaks an assumption is taken back.
+            // A loss is taken back if it breaks an assumption, or if a real process would wait.
             let toggle = json!({ "do": "toggle", "from": round % 3, "to": (round + 1) % 3 });
-            if !shows(&mut server, toggle.clone(), "verdict").contains("No violation") {
+            let page = shows(&mut server, toggle.clone(), "verdict");
+            if !page.contains("No violation") || page.contains(BLOCKS) {
                 server.call(toggle);
             }
         }
@@ -53,6 +56,19 @@ fn every_algorithm_takes_ten_steps_that_the_replay_of_recordings_confirms() {
         );
         assert!(!replayed.contains("\n0 process-rounds"), "{replayed}");
     }
+}
+
+/// With T + α ≥ n, `ready` of `ute` waits for more messages than there are.
+#[test]
+#[ignore = "slow"]
+fn a_round_that_ready_blocks_is_marked_and_is_not_recorded() {
+    let here = prepared("blocked");
+    assert!(!shows(&mut serve(&here, "ute"), json!({ "do": "next" }), "Round 1").contains(BLOCKS));
+
+    let mut server = serve(&here, "ute -n 4 --param t=3 --param e=3 --param alpha=1");
+    shows(&mut server, json!({ "do": "next" }), BLOCKS);
+    write(&here, "run.scenario", saved(&mut server));
+    expect(&here, "explore ute run.scenario --record ute", 2, "`ready` blocks p0 in round 0");
 }
 
 #[test]

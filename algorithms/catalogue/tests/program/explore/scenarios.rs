@@ -127,9 +127,9 @@ fn a_statement_that_is_malformed_or_false_is_named() {
     for (old, new, exit, part) in [
         (
             "scenario 1",
-            "scenario 5",
+            "scenario 6",
             2,
-            ":1: the scenario has version `5`, and this program reads versions 1 to 4",
+            ":1: the scenario has version `6`, and this program reads versions 1 to 5",
         ),
         ("heardof scenario 1", "{}", 2, ":1: expected `heardof scenario 1`, found `{}`"),
         ("processes 2", "processes 17", 2, ":3: expected 1 to 16 processes"),

@@ -1,10 +1,11 @@
 //! The explorer in this process, and the facts of a reason as expressions in it.
 
-use heardof_check::{Interrupt, Violation};
+use heardof_check::Interrupt;
 use heardof_core::ir::Algorithm;
 use heardof_explorer::diagnosis::Diagnosis;
 use heardof_explorer::explore::{Host, Reply, Session, Settings};
 use heardof_explorer::page::{escaped, prose};
+use heardof_explorer::repetition::Loop;
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::Run;
 use heardof_reader::File;
@@ -39,6 +40,7 @@ pub fn session<'a>(model: Model<'a>, run: Run, _: &[File]) -> Session<'a> {
 /// What is wrong with the `run` of a diagnosis in the explorer.
 pub fn faults(model: &Model<'_>, run: Run, diagnosis: &Diagnosis) -> Vec<String> {
     let lines = diagnosis.reason.as_ref().map_or(vec![], |reason| reason.lines());
+    let coins_differ = diagnosis.violation.loop_start.is_some() && lacks_a_coin(&run, diagnosis);
     let mut session = session(Model::of(model.plain()), run, &[]);
     let mut call = |url: &str, action: Value| -> Reply {
         let request = json!({ "url": url, "action": action });
@@ -46,11 +48,17 @@ pub fn faults(model: &Model<'_>, run: Run, diagnosis: &Diagnosis) -> Vec<String>
     };
 
     let Reply { url: end, html, .. } = call("", json!({ "do": "last" }));
-    let Violation { loop_start, loop_grows, .. } = diagnosis.violation;
     let missing = lines.iter().filter(|line| !html.contains(&prose(line)));
     let mut faults = Vec::from_iter(missing.map(|line| format!("the explorer lacks {line}")));
-    if !loop_grows && html.contains("rounds repeat for ever") != loop_start.is_some() {
-        faults.push("the explorer differs in the loop".into());
+    let is_same_loop = match Loop::of(&diagnosis.violation) {
+        Some(repeated) => {
+            html.contains(&format!("{}<", repeated.mark()))
+                && html.contains(&format!("repeats for ever from round {}", repeated.start))
+        }
+        None => !html.contains("rounds repeat for ever"),
+    };
+    if !is_same_loop || coins_differ {
+        faults.push("the explorer differs in the loop, or in its coins".into());
     }
     if !html.contains("class=\"verdict violated\"") {
         faults.push("the explorer shows no violation".into());
@@ -72,6 +80,14 @@ pub fn faults(model: &Model<'_>, run: Run, diagnosis: &Diagnosis) -> Vec<String>
         }
     }
     faults
+}
+
+/// Whether a coin is true in the run of the checker, and false in that of the explorer.
+fn lacks_a_coin(run: &Run, diagnosis: &Diagnosis) -> bool {
+    let rounds = run.frames().iter().filter_map(|frame| frame.round.as_ref());
+    rounds.zip(&diagnosis.violation.run.path.acts).any(|(round, acts)| {
+        round.sets.active.any(|p| acts[p.index()].coin && !round.sets.coins[p.index()])
+    })
 }
 
 /// Each `` `code` is value `` of a line.

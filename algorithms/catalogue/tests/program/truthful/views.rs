@@ -2,6 +2,7 @@
 
 use heardof_explorer::checking::Checked;
 use heardof_explorer::page::prose;
+use heardof_explorer::repetition::Loop;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Command;
@@ -48,6 +49,25 @@ pub fn of(here: &Path, files: &[String], Bounds { n, phases }: Bounds) -> Vec<Vi
 }
 
 impl Views {
+    /// The names in these views that the tools have made up. An object has no process either.
+    pub fn generated_names(&self, is_object: bool) -> Vec<String> {
+        let of_objects = ["[p0]", "p0.", "i = p0", "before = "].into_iter().filter(|_| is_object);
+        let names = ["Heardof", "heardof_", "$", ".is_calm"].into_iter().chain(of_objects);
+
+        let violations = self.json["violations"].as_array().into_iter().flatten();
+        let reasons = String::from_iter(violations.map(|it| it["why"].to_string()));
+        let page = self.sections.concat();
+        let page = page.split("</section>").filter(|part| part.contains("class=\"sequence\""));
+        let views =
+            [("the terminal", &self.terminal), ("--json", &reasons), ("--html", &page.collect())];
+
+        let of_name = |name: &'static str| {
+            let showing = views.iter().filter(move |(_, text)| text.contains(name));
+            showing.map(move |(view, _)| format!("{view} has the name {name}"))
+        };
+        names.flat_map(of_name).collect()
+    }
+
     /// Where these views, or the `playground`, say something else than `checked`.
     pub fn disagreements(&self, checked: &Checked, playground: &Value) -> Vec<String> {
         let mut faults = vec![];
@@ -76,7 +96,12 @@ impl Views {
 
             let has_loop = violation.loop_start.is_some();
             expect("--html", "the loop", section.contains("rounds repeat for ever") == has_loop);
+            if let Some(mark) = Loop::of(violation).map(Loop::mark) {
+                expect("--html", &mark, section.contains(&format!("{mark}<")));
+                expect("the terminal", &mark, self.terminal.contains(&mark));
+            }
             expect("--json", "the loop", json["loop_start"] == json!(violation.loop_start));
+            expect("--json", &violation.explanation, json["explanation"] == violation.explanation);
             let why = json!(diagnosis.reason.as_ref().map(|reason| reason.json()));
             expect(
                 "--json",

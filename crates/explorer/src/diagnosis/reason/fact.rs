@@ -5,11 +5,11 @@
 
 use super::Reads;
 use crate::expression::{BEFORE_RESTART, Expression, Systems};
+use crate::object::Parameter;
 use crate::page::cut;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::visible;
 use heardof_core::machine::Machine;
-use heardof_core::system::SystemData;
 use heardof_core::{Datum, Pid};
 use std::fmt;
 
@@ -104,13 +104,19 @@ impl Judge<'_> {
     /// A field in the state, or on both sides of the step.
     fn field_values(&self, (p, field): (Pid, &'static str)) -> Vec<Fact> {
         let Systems { old, now, .. } = self.systems;
-        let sides = match old {
-            Some(old) => vec![(format!("old[{p}]"), old), (format!("new[{p}]"), now)],
-            None => vec![(p.to_string(), now)],
+        let object = |it: Parameter| (it.name().to_string(), it.value(old, now));
+        let sides = match (old, self.written.is_object()) {
+            (Some(_), true) => vec![object(Parameter::Old), object(Parameter::New)],
+            (None, true) => vec![object(Parameter::State)],
+            (Some(old), false) => vec![
+                (format!("old[{p}]"), old.now.get(p.index())),
+                (format!("new[{p}]"), now.now.get(p.index())),
+            ],
+            (None, false) => vec![(p.to_string(), now.now.get(p.index()))],
         };
-        let fact = |(state, system): (String, &SystemData)| {
-            let value = system.now[p.index()].field(field)?.clone();
-            Some(Fact::new(format!("{state}.{field}"), value, Reads::from([(p, field)])))
+        let fact = |(name, state): (String, Option<&Datum>)| {
+            let value = state?.field(field)?.clone();
+            Some(Fact::new(format!("{name}.{field}"), value, Reads::from([(p, field)])))
         };
         sides.into_iter().filter_map(fact).collect()
     }

@@ -7,6 +7,7 @@ use super::Reads;
 use super::code::Code;
 use super::fact::Fact;
 use heardof_core::ir::adversary::is_hidden;
+use heardof_core::ir::objects::claims::Signature;
 use heardof_core::ir::{Pos, Speaks};
 use heardof_core::machine::Subject;
 use heardof_core::program::Fragment;
@@ -99,8 +100,21 @@ impl<'a> Scope<'a> {
         Code::literal(value, &self.typed().sort(ty)?)
     }
 
+    /// The state of a process, or the object.
+    fn state(&self) -> &'a Sort {
+        let algorithm = &self.typed().source;
+        Signature::of(algorithm).map_or(&algorithm.state, |signature| signature.object)
+    }
+
+    /// A reason shows a state by its fields. An object that is an enum is a value like any other.
     pub(super) fn is_state(&self, ty: &Ty) -> bool {
-        *ty == Ty::of(&self.typed().source.state)
+        matches!(self.state(), Sort::Struct(..)) && *ty == Ty::of(self.state())
+    }
+
+    /// The written fields of a state.
+    fn fields(&self) -> Vec<&'static str> {
+        let Sort::Struct(_, fields) = self.state() else { return vec![] };
+        fields.iter().map(|(name, _)| *name).filter(|name| !is_hidden(name)).collect()
     }
 
     /// Those that a quantifier ranges over.
@@ -220,8 +234,7 @@ impl<'a> Scope<'a> {
             | Node::Let(Pattern::Construct(..), _) => {
                 let mut states = part.children();
                 states.retain(|it| self.is_state(&it.ty));
-                let fields = self.typed().source.fields.iter().map(|field| field.name);
-                self.add_reads(&mut origin.reads, &states, &Vec::from_iter(fields));
+                self.add_reads(&mut origin.reads, &states, &self.fields());
             }
             _ => {}
         });
@@ -243,8 +256,8 @@ impl<'a> Scope<'a> {
 
     /// A state of an unknown process stands for those of all. A first state does not change.
     fn add_reads(&self, reads: &mut Reads, states: &[&Expr], names: &[&str]) {
-        let fields = self.typed().source.fields.iter().map(|field| field.name);
-        let fields = Vec::from_iter(fields.filter(|it| !is_hidden(it) && names.contains(it)));
+        let mut fields = self.fields();
+        fields.retain(|field| names.contains(field));
 
         for state in states.iter().filter(|it| it.call_of(SystemOp::Initially).is_none()) {
             let processes = self.process(state).map_or_else(|| self.processes(), |p| vec![p]);

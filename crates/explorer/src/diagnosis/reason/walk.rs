@@ -309,11 +309,31 @@ impl Walk<'_> {
                 }
                 origin.values.push(text);
             }
-            for binding in self.bindings(part, (element, ty), place.clone())? {
+            let map = whole.as_ref().filter(|_| domain.call_of(SourceOp::Map).is_some());
+            let of_entry = map.and_then(|map| self.entry_bindings(part, (element, ty), map));
+            for binding in of_entry.or_else(|| self.bindings(part, (element, ty), place.clone()))? {
                 self.scope.bindings.push(Binding { origin: origin.clone(), ..binding });
             }
         }
         Some(origin)
+    }
+
+    /// The variables of `(key, value)` in an entry of `map`. The value is printed as `map[key]`.
+    fn entry_bindings(
+        &self,
+        part: &Pattern,
+        entry: (&Datum, &Ty),
+        map: &Code,
+    ) -> Option<Vec<Binding>> {
+        let (Pattern::Tuple(parts), (Datum::Tuple(values), Ty::Tuple(types))) = (part, entry)
+        else {
+            return None;
+        };
+
+        let [key, value] = [0, 1].map(|k| (&values[k], &types[k]));
+        let place = map.followed_by(format_args!("[{}]", self.scope.literal(key.0, key.1)?));
+        let of_key = self.bindings(&parts[0], key, None)?;
+        Some([of_key, self.bindings(&parts[1], value, Some(place))?].concat())
     }
 
     /// The variables of `part` in a value that `place` prints. A variable is printed as its own

@@ -25,9 +25,17 @@ const HINT: &str = "Rust, as in the specification: `s` or `new` is the system af
                     `old` the one before, `ho` the heard-of sets, `p0` a process id, and `p0.x` its \
                     field. With `p` (a state) or `i` (its id), each process gets a row.";
 
+const OBJECT_HINT: &str = "Rust, as in a claim: `s` or `new` is the object after a step, `old` the \
+                           one before its last call, and `operation`, `answer` and `now` are those \
+                           of the step.";
+
 pub(crate) fn panel(model: &Model<'_>, run: &Run, at: usize, inspector: &Inspector) -> String {
     let name = model.algorithm().fields.first().map_or(String::new(), |f| format!(".{}", f.name));
-    let example = escaped(&format!("Add one, such as s.count(|q| s[q]{name} == p{name})"));
+    let (example, hint) = match model.algorithm().is_object() {
+        true => ("new == old".into(), OBJECT_HINT),
+        false => (format!("s.count(|q| s[q]{name} == p{name})"), HINT),
+    };
+    let example = escaped(&format!("Add one, such as {example}"));
     let watch = |index: usize| act(&FocusEdit::Watch { index, value: String::new() });
     let input = |index: usize, text: &str| {
         format!(
@@ -59,7 +67,7 @@ pub(crate) fn panel(model: &Model<'_>, run: &Run, at: usize, inspector: &Inspect
     format!(
         "<section class=\"expressions\"><h2>Expressions along the run</h2>{out}<p \
          class=\"hint\">{}</p></section>",
-        prose(HINT)
+        prose(hint)
     )
 }
 

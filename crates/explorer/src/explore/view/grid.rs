@@ -8,9 +8,10 @@
 
 use super::markup::{act, button, field, select, shown, suggestions};
 use crate::explore::action::{Action, RoundEdit, SetupEdit};
+use crate::object::shown_values;
 use crate::page::{added, cut, escaped, terse};
 use crate::scenario::Link;
-use crate::scenario::model::{Model, fields};
+use crate::scenario::model::Model;
 use crate::scenario::run::Run;
 use crate::scenario::start::examples;
 use crate::scenario::step::{Frame, Outcome, Round, earlier_messages};
@@ -372,8 +373,7 @@ impl Grid<'_> {
         p: Pid,
         after: &'s Datum,
     ) -> impl Iterator<Item = (&'static str, &'s Datum, &'s Datum)> {
-        let algorithm = self.model.algorithm();
-        let pairs = fields(algorithm, &self.before.now[p.index()]).zip(fields(algorithm, after));
+        let pairs = shown_values(&self.before.now[p.index()]).into_iter().zip(shown_values(after));
         pairs.filter(|(old, new)| old != new).map(|((name, old), (_, new))| (name, old, new))
     }
 
@@ -399,7 +399,12 @@ impl Grid<'_> {
         };
         let lines: String = self.changed(p, &self.frame.state.now[p.index()]).map(line).collect();
         let nothing = if self.round.is_stuck { "the round has no result" } else { "no change" };
-        if lines.is_empty() { format!("<div class=\"idle\">{nothing}</div>") } else { lines }
+        let idle = |text: &str| format!("<div class=\"idle\">{text}</div>");
+        let is_blocked =
+            !self.round.crashed.contains(&p) && self.round.blocks(self.machine, self.before, p);
+        let blocked =
+            is_blocked.then(|| idle("<code>ready</code> blocks: a real process would wait"));
+        (if lines.is_empty() { idle(nothing) } else { lines }) + &blocked.unwrap_or_default()
     }
 
     /// What a cell shows of a message: its text, or its name in the list of messages.

@@ -5,7 +5,9 @@
 //! `agreement` has a ✓.
 
 use super::markup::{shortened, shown};
+use crate::object::{shown_fields, shown_values};
 use crate::page::{escaped, prose, terse};
+use crate::report::is_conjunct;
 use crate::scenario::findings::{Role, role};
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
@@ -38,11 +40,10 @@ fn group(spec: &SpecText) -> Option<usize> {
 /// `algorithm` is that of the machine which has computed `frame`.
 pub(crate) fn specification(algorithm: &Algorithm, frame: &Frame) -> String {
     let list = |(index, title): (usize, &&str)| {
-        let specs = algorithm
-            .specs
-            .iter()
-            .zip(&frame.values)
-            .filter(|(spec, _)| group(spec) == Some(index));
+        let specs =
+            algorithm.specs.iter().zip(&frame.values).filter(|(spec, _)| {
+                group(spec) == Some(index) && !is_conjunct(algorithm, &spec.name)
+            });
         let items: String = specs.map(|(spec, value)| item(spec, value.as_ref())).collect();
         if items.is_empty() { items } else { format!("<h3>{title}</h3><ul>{items}</ul>") }
     };
@@ -104,7 +105,7 @@ impl<'a> Column<'a> {
     fn all(algorithm: &Algorithm, states: &'a [Datum]) -> Vec<Column<'a>> {
         let components = &algorithm.components;
         let mut columns = vec![];
-        for field in algorithm.fields.iter().map(|field| field.name) {
+        for field in shown_fields(algorithm).iter().map(|field| field.name) {
             let mut keys = BTreeSet::new();
             for value in states.iter().filter_map(|state| state.field(field)) {
                 match value {
@@ -128,7 +129,8 @@ impl<'a> Column<'a> {
 
     /// `None` if the component has not started.
     fn value<'s>(&self, state: &'s Datum) -> Option<&'s Datum> {
-        match (state.field(self.field)?, self.inner) {
+        let (_, value) = shown_values(state).into_iter().find(|(name, _)| *name == self.field)?;
+        match (value, self.inner) {
             (Datum::Option(instance), Some(inner)) => instance.as_ref()?.field(inner),
             (Datum::Map(copies), Some(inner)) => copies.get(self.key?)?.field(inner),
             (value, _) => Some(value),
