@@ -136,7 +136,10 @@ impl Check<'_> {
         let machine = explored.as_ref().map_or(written as _, |it| it as &dyn heardof_core::Machine);
 
         let options = self.plan.options(machine.algorithm());
-        let assessment = &assess_induction(machine, &options, self.monitor)?;
+        let mut assessment = assess_induction(machine, &options, self.monitor)?;
+        report::omit_conjuncts(&mut assessment, machine.algorithm());
+
+        let assessment = &assessment;
         let violations = &assessment.report.violations;
         let verdict = report::verdict(assessment, violations);
         let diagnose = |found| Diagnosis::new(written.algorithm(), machine, found, &|| true);

@@ -30,8 +30,8 @@ use heardof_explorer::page::story::Story;
 use heardof_explorer::page::{Page, tell};
 use heardof_explorer::parameters::constraint;
 use heardof_explorer::report::{
-    figures_text, induction_figures_text, induction_summary, progress_text, requirements_text,
-    states_text, verdict,
+    figures_text, induction_figures_text, induction_summary, omit_conjuncts, progress_text,
+    requirements_text, states_text, verdict,
 };
 use serde_json::{Value, json};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
@@ -519,7 +519,8 @@ fn check_induction(
         assess_induction(&*entry.machine, &options, monitor.interrupted_by(interrupt))
     });
     bar.finish_and_clear();
-    let assessment = assessment.map_err(|e| refused(entry, args, e))?;
+    let mut assessment = assessment.map_err(|e| refused(entry, args, e))?;
+    omit_conjuncts(&mut assessment, entry.machine.algorithm());
     let (report, seconds) = (&assessment.report, start.elapsed().as_secs_f64());
     let verdict = verdict(&assessment, &report.violations);
     let summary = induction_summary(verdict, &assessment);

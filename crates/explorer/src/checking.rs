@@ -151,7 +151,7 @@ impl Checked {
         };
         let notes = written.typed_program().map_or(vec![], |typed| warnings::notes(&typed));
         assessment.report.notes.extend(notes.into_iter().map(Note::Scope));
-        assessment.requirements.retain(|it| !report::is_conjunct(machine.algorithm(), &it.name));
+        report::omit_conjuncts(&mut assessment, machine.algorithm());
         if machine.algorithm().is_object() {
             restate_for_object(&mut assessment);
         }

@@ -7,7 +7,9 @@ mod requirements;
 mod summary;
 
 pub use figures::{figures_text, induction_figures_text, states_text, table};
-pub use requirements::{is_conjunct, requirements_text, requirements_text_with, stopped, verdict};
+pub use requirements::{
+    is_conjunct, omit_conjuncts, requirements_text, requirements_text_with, stopped, verdict,
+};
 pub use summary::{induction_summary, short_summary, summary};
 
 use crate::Verdict;

@@ -23,6 +23,11 @@ pub fn is_conjunct(algorithm: &Algorithm, name: &str) -> bool {
     name.ends_with(".is_calm") && algorithm.spec(name).is_some_and(|it| is_calm(&it.function.name))
 }
 
+/// Removes each [conjunct](is_conjunct) from the requirements of `algorithm`.
+pub fn omit_conjuncts<R>(assessment: &mut Assessment<R>, algorithm: &Algorithm) {
+    assessment.requirements.retain(|requirement| !is_conjunct(algorithm, &requirement.name));
+}
+
 /// One line for each status and reason, with the names of its functions; then why the check is
 /// partial or empty.
 pub fn requirements_text<R>(assessment: &Assessment<R>) -> String {

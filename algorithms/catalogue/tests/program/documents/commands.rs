@@ -67,11 +67,16 @@ const TRANSCRIPTS: [&str; 2] = [
     "algorithms/catalogue/testdata/kafka-transcript.txt",
 ];
 
+/// `HEARDOF_DOCUMENTS=objects.md` selects the documents that have this in their path.
 #[test]
 #[ignore = "slow"]
 fn documents_show_what_the_program_prints() {
     let all = [documents(), TRANSCRIPTS.map(String::from).into()].concat();
-    let documents = by_tier(SAMPLE.map(String::from).into(), all);
+    let documents: Vec<String> = match std::env::var("HEARDOF_DOCUMENTS") {
+        Ok(part) => all.into_iter().filter(|document| document.contains(&part)).collect(),
+        Err(_) => by_tier(SAMPLE.map(String::from).into(), all),
+    };
+    assert!(!documents.is_empty(), "no document is selected");
 
     let failed: Vec<&String> = std::thread::scope(|scope| {
         let threads: Vec<_> = documents
