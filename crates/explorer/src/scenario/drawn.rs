@@ -109,6 +109,9 @@ fn step(model: &Model<'_>, run: &Run, index: usize, round: &Round, to: Pid) -> S
         let text = round.sent(from, to)?.to_string();
         Some(Message { from: from.index(), text, forged: false, late: None })
     });
+    // A predicate may need a true coin that the process does not read.
+    let coin = round.sets.coins[to.index()];
+    let is_assumed = coin && model.predicates_read_coins;
     let after = (!round.is_stuck).then(|| &frame.state.now[to.index()]);
     Step {
         acts,
@@ -116,7 +119,7 @@ fn step(model: &Model<'_>, run: &Run, index: usize, round: &Round, to: Pid) -> S
         came_back: !is_down && previous.crashed().contains(&to),
         heard: heard.collect(),
         missed: missed.collect(),
-        coin: round.tossed[to.index()].then_some(round.sets.coins[to.index()]),
+        coin: (round.tossed[to.index()] || is_assumed).then_some(coin),
         ties: round.scripts[to.index()].clone(),
         request: round.request(to).map(|it| request_text(model.algorithm(), &it, after)),
         restarts: round.restarted().contains(&to),

@@ -57,12 +57,19 @@ pub fn faults(model: &Model<'_>, run: Run, diagnosis: &Diagnosis) -> Vec<String>
         }
         None => !html.contains("rounds repeat for ever"),
     };
-    if !is_same_loop || coins_differ {
+    let violation = &diagnosis.violation;
+    let lap = violation.loop_start.iter().flat_map(|start| &violation.run.path.acts[*start..]);
+    let is_coin_hidden = lap.flatten().any(|act| act.coin) && !html.contains("coin: true");
+    if !is_same_loop || coins_differ || is_coin_hidden {
         faults.push("the explorer differs in the loop, or in its coins".into());
     }
     if !html.contains("class=\"verdict violated\"") {
         faults.push("the explorer shows no violation".into());
     }
+
+    let generated =
+        ["one_object", ".is_calm</code>"].into_iter().filter(|name| html.contains(name));
+    faults.extend(generated.map(|name| format!("the explorer has the name {name}")));
 
     for (code, stated) in lines.iter().flat_map(|line| statements(line)) {
         let html = call(&end, json!({ "do": "watch", "index": 0, "value": code })).html;

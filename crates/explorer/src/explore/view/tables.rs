@@ -14,6 +14,7 @@ use crate::scenario::run::Run;
 use crate::scenario::step::Frame;
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use heardof_core::machine::Stuck;
+use heardof_core::object::ONE_OBJECT;
 use heardof_core::{Datum, Machine, Pid};
 use std::collections::BTreeSet;
 
@@ -39,11 +40,15 @@ fn group(spec: &SpecText) -> Option<usize> {
 
 /// `algorithm` is that of the machine which has computed `frame`.
 pub(crate) fn specification(algorithm: &Algorithm, frame: &Frame) -> String {
+    let is_generated = |spec: &SpecText| {
+        is_conjunct(algorithm, &spec.name) || algorithm.is_object() && spec.name == ONE_OBJECT
+    };
     let list = |(index, title): (usize, &&str)| {
-        let specs =
-            algorithm.specs.iter().zip(&frame.values).filter(|(spec, _)| {
-                group(spec) == Some(index) && !is_conjunct(algorithm, &spec.name)
-            });
+        let specs = algorithm
+            .specs
+            .iter()
+            .zip(&frame.values)
+            .filter(|(spec, _)| group(spec) == Some(index) && !is_generated(spec));
         let items: String = specs.map(|(spec, value)| item(spec, value.as_ref())).collect();
         if items.is_empty() { items } else { format!("<h3>{title}</h3><ul>{items}</ul>") }
     };
