@@ -18,6 +18,7 @@ mod reason;
 mod scene;
 mod short_run;
 
+pub(crate) use causes::predicates_read_coins;
 pub use causes::{Causes, Message};
 pub use outboxes::outboxes;
 pub use outline::{Outline, OutlineError, Step};

@@ -6,9 +6,11 @@
 //! as lost.
 
 use super::scene::Scene;
+use heardof_core::ir::SpecKind;
 use heardof_core::ir::adversary::visible;
 use heardof_core::machine::Stuck;
 use heardof_core::round::{Act, Outcome};
+use heardof_core::typed::{Effects, Typed};
 use heardof_core::{Datum, Phase, Pid};
 
 /// What decides the next state of one process.
@@ -89,6 +91,14 @@ pub(super) fn causes(scenes: &[Scene<'_>], p: Pid) -> Result<Causes, Stuck> {
         has_choice,
         chosen: if has_choice { chosen } else { vec![] },
         halts: scene.plain.machine.halted(after) == Ok(true),
+    })
+}
+
+/// Whether a coin can matter although no process reads it.
+pub(crate) fn predicates_read_coins(typed: &Typed) -> bool {
+    typed.specs.iter().any(|spec| {
+        matches!(spec.kind, SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Fair { .. })
+            && spec.function.effects().contains(Effects::COIN)
     })
 }
 

@@ -5,12 +5,11 @@
 //! Example: a leader's `role` needs one vote, that the voter's step, and that the leader's time-out.
 //! The vote of the third server is left out.
 
-use super::causes::{Causes, Message, causes, message};
+use super::causes::{Causes, Message, causes, message, predicates_read_coins};
 use super::outboxes::sending_rounds;
 use super::scene::{Scene, with_fields_of};
 use super::short_run::{Goal, Omission, ShortRun, Taken, chosen_values};
 use super::{Reason, outboxes};
-use crate::scenario::model::predicates_read_coins;
 use heardof_check::{Counterexample, ReplayError, Violation, ViolationKind};
 use heardof_core::history::Object;
 use heardof_core::ir::adversary::is_hidden;

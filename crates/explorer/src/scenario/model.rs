@@ -5,6 +5,7 @@
 
 use super::clients::Clients;
 use super::{Setup, adversary};
+use crate::diagnosis::predicates_read_coins;
 use heardof_core::ir::adversary::RESTART;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Algorithm, SpecKind, schedule};
@@ -171,14 +172,6 @@ impl<'a> Model<'a> {
             other => vec![("value", other)],
         }
     }
-}
-
-/// Whether a coin can matter although no process reads it.
-pub(crate) fn predicates_read_coins(typed: &Typed) -> bool {
-    typed.specs.iter().any(|spec| {
-        matches!(spec.kind, SpecKind::Safety | SpecKind::Liveness { .. } | SpecKind::Fair { .. })
-            && spec.function.effects().contains(Effects::COIN)
-    })
 }
 
 /// Reads a value for a system of `n` processes.
