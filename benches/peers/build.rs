@@ -4,7 +4,7 @@ use std::process::Command;
 
 fn main() {
     let out = std::env::var("OUT_DIR").expect("Cargo sets it");
-    for name in ["disk", "dump"] {
+    for name in ["disk", "dump", "links"] {
         let source = format!("src/bin/peerbench/{name}.c");
         println!("cargo::rerun-if-changed={source}");
 

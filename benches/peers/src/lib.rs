@@ -2,7 +2,7 @@
 //! and the state.
 //!
 //! A client sends `length 4 │ id 8 │ payload`, in little endian; the length counts the id and the
-//! payload. The reply is the id, once a majority has the command and the leader has applied it.
+//! payload. The reply is the id, once a majority has the command and the replica has applied it.
 //! [`ASK_LEADER`] and [`ASK_DIGEST`] are the ids of two questions.
 
 #[path = "../../../crates/log/examples/harness/buffer.rs"]
@@ -60,6 +60,9 @@ pub struct NodeArgs {
     /// Reuses the space of old entries.
     #[arg(long)]
     pub reuse: bool,
+    /// Syncs on another thread.
+    #[arg(long)]
+    pub sync_thread: bool,
 }
 
 impl NodeArgs {

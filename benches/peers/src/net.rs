@@ -7,6 +7,7 @@ use crate::buffer::ReadBuffer;
 use crate::{ASK_DIGEST, ASK_LEADER, NOT_LEADER, NodeArgs};
 use rustix::buffer::spare_capacity;
 use rustix::event::epoll::{self, Event, EventData, EventFlags};
+use rustix::event::{EventfdFlags, eventfd};
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::os::fd::OwnedFd;
@@ -14,6 +15,7 @@ use std::time::{Duration, Instant};
 
 const BUFFER_BYTES: usize = 256 << 10;
 const LISTENER: u64 = u64::MAX;
+const WAKER: u64 = u64::MAX - 1;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A replica in this loop.
@@ -106,6 +108,18 @@ impl Net {
         }
     }
 
+    /// Returns a function with which another thread starts a turn.
+    pub fn waker(&self) -> io::Result<impl Fn() + use<>> {
+        let event = eventfd(0, EventfdFlags::CLOEXEC)?;
+        epoll::add(
+            &self.epoll,
+            &event,
+            EventData::new_u64(WAKER),
+            EventFlags::IN | EventFlags::ET,
+        )?;
+        Ok(move || _ = rustix::io::write(&event, &1_u64.to_ne_bytes()).expect("it counts"))
+    }
+
     /// The ids of the other replicas.
     pub fn peers(&self) -> impl Iterator<Item = u64> + use<> {
         let me = self.me;
@@ -179,7 +193,7 @@ impl Net {
                 while let Ok((socket, _)) = self.listener.accept() {
                     self.add(socket, Kind::Client).expect("the client can be registered");
                 }
-            } else if flags.contains(EventFlags::IN) {
+            } else if data.u64() != WAKER && flags.contains(EventFlags::IN) {
                 let index = data.u64() as usize;
                 self.connections[index].take_if(|connection| connection.read(index, node).is_err());
             }

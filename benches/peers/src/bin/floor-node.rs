@@ -5,7 +5,65 @@
 use clap::Parser;
 use peerbench::{Encoder, NodeArgs, State, net::*, wal::Wal};
 use std::collections::VecDeque;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
+
+/// How entries become durable.
+enum Storage {
+    Memory,
+    Blocking(Wal),
+    /// Another thread gets the new entries and their end, and reports the durable end.
+    Thread {
+        queue: mpsc::Sender<(Vec<u8>, u64)>,
+        durable: Arc<AtomicU64>,
+    },
+}
+
+impl Storage {
+    fn thread(mut wal: Wal, wake: impl Fn() + Send + 'static) -> Storage {
+        let (queue, queued) = mpsc::channel::<(Vec<u8>, u64)>();
+        let durable = Arc::new(AtomicU64::new(0));
+        let reported = durable.clone();
+
+        std::thread::spawn(move || {
+            for first in &queued {
+                let all = [first].into_iter().chain(queued.try_iter());
+                let end = all.fold(0, |_, (entries, end)| {
+                    wal.append(1, &entries);
+                    end
+                });
+                wal.sync().expect("the disk works");
+                reported.store(end, Ordering::Release);
+                wake();
+            }
+        });
+        Storage::Thread { queue, durable }
+    }
+
+    /// Sends what is queued, and syncs the new entries, which end at `end`. Returns how many entries
+    /// are durable now.
+    fn sync(&mut self, entries: &[u8], end: u64, net: &mut Net) -> u64 {
+        if !entries.is_empty() {
+            net.flush();
+            match self {
+                Storage::Memory => {}
+                Storage::Blocking(wal) => {
+                    wal.append(1, entries);
+                    wal.sync().expect("the disk works");
+                }
+                Storage::Thread { queue, .. } => {
+                    queue.send((entries.to_vec(), end)).expect("the thread runs");
+                }
+            }
+        }
+
+        match self {
+            Storage::Memory | Storage::Blocking(_) => end,
+            Storage::Thread { durable, .. } => durable.load(Ordering::Acquire),
+        }
+    }
+}
 
 struct Floor {
     me: u64,
@@ -18,11 +76,12 @@ struct Floor {
     acked: [u64; 8],
     applied: u64,
     pending: VecDeque<(u32, u64)>,
-    ack_due: bool,
     beat: bool,
     sm: State,
     encoder: Encoder,
-    wal: Option<Wal>,
+    storage: Storage,
+    /// The bytes of `log` that the storage has.
+    stored: usize,
 }
 
 impl Floor {
@@ -31,9 +90,10 @@ impl Floor {
         self.log.extend_from_slice(&(payload.len() as u32).to_le_bytes());
         self.log.extend_from_slice(payload);
         self.next += 1;
-        if let Some(w) = &mut self.wal {
-            w.append(1, payload);
-        }
+    }
+    fn sync(&mut self, net: &mut Net) -> u64 {
+        let from = std::mem::replace(&mut self.stored, self.log.len());
+        self.storage.sync(&self.log[from..], self.next, net)
     }
     fn apply_to(&mut self, upto: u64, mut each: impl FnMut()) {
         while self.applied < upto {
@@ -44,8 +104,9 @@ impl Floor {
             each();
         }
         if self.offs.is_empty() && self.sent == self.next && self.log.len() > 64 << 20 {
-            self.log.clear();
-            self.sent_off = 0;
+            self.log.drain(..self.stored);
+            self.stored = 0;
+            self.sent_off = self.log.len();
         }
     }
 }
@@ -65,7 +126,6 @@ impl Node for Floor {
             self.sent = self.next;
             self.sent_off = self.log.len();
             self.apply_to(commit.min(self.next), || {});
-            self.ack_due = true;
         }
     }
     fn on_client(&mut self, conn: u32, id: u64, payload: &[u8]) {
@@ -110,11 +170,7 @@ impl Node for Floor {
                 self.sent = self.next;
                 self.sent_off = self.log.len();
             }
-            if let Some(w) = self.wal.as_mut().filter(|w| w.dirty()) {
-                net.flush();
-                w.sync().unwrap();
-            }
-            self.synced = self.next;
+            self.synced = self.sync(net);
             let mut m = [self.synced, self.acked[2], self.acked[3]];
             m.sort_unstable();
             let mut pend = std::mem::take(&mut self.pending);
@@ -124,13 +180,11 @@ impl Node for Floor {
                 }
             });
             self.pending = pend;
-        } else if self.ack_due {
-            if let Some(w) = &mut self.wal {
-                w.sync().unwrap();
+        } else {
+            let upto = self.sync(net);
+            if std::mem::replace(&mut self.synced, upto) < upto {
+                net.send(1, |b| b.extend_from_slice(&upto.to_le_bytes()));
             }
-            self.ack_due = false;
-            let upto = self.next;
-            net.send(1, |b| b.extend_from_slice(&upto.to_le_bytes()));
         }
     }
 }
@@ -138,7 +192,11 @@ impl Node for Floor {
 fn main() {
     let a = NodeArgs::parse();
     let net = Net::start(&a).expect("net");
-    let wal = a.wal();
+    let storage = match a.wal() {
+        Some(wal) if a.sync_thread => Storage::thread(wal, net.waker().expect("net")),
+        Some(wal) => Storage::Blocking(wal),
+        None => Storage::Memory,
+    };
     let f = Floor {
         me: a.id,
         log: Vec::new(),
@@ -150,11 +208,11 @@ fn main() {
         acked: [0; 8],
         applied: 0,
         pending: VecDeque::new(),
-        ack_due: false,
         beat: false,
         sm: a.state(),
         encoder: a.encoder(),
-        wal,
+        storage,
+        stored: 0,
     };
     net.run(f, Duration::from_millis(a.timer(100)))
 }

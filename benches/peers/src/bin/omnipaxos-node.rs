@@ -174,7 +174,8 @@ impl Node for Op {
     }
     fn on_client(&mut self, conn: u32, id: u64, payload: &[u8]) {
         let command = Cmd(Bytes::copy_from_slice(self.encoder.entry(payload)));
-        if self.is_leader() && self.op.append(command).is_ok() {
+        // Only one replica has clients, so all entries that it decides from now on are theirs.
+        if self.op.append(command).is_ok() {
             self.pending.push_back((conn, id));
         }
     }

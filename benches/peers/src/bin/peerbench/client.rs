@@ -40,16 +40,17 @@ pub struct Client {
 }
 
 impl Client {
-    pub fn connect(leader: SocketAddr, bytes: usize) -> Result<Client> {
-        let socket = TcpStream::connect(leader)?;
+    pub fn connect(replica: SocketAddr, bytes: usize) -> Result<Client> {
+        let socket = TcpStream::connect(replica)?;
         socket.set_nodelay(true)?;
         socket.set_read_timeout(Some(COMMAND_TIMEOUT))?;
         socket.set_write_timeout(Some(COMMAND_TIMEOUT))?;
         Ok(Client { socket, bytes, serial: 0, output: vec![], input: vec![0; 64 << 10] })
     }
 
-    pub fn is_at_leader(&self) -> bool {
-        exchange(&self.socket, ASK_LEADER).is_ok_and(|reply| reply == ASK_LEADER)
+    /// The reply of its replica to [`ASK_LEADER`].
+    pub fn role(&self) -> Option<u64> {
+        exchange(&self.socket, ASK_LEADER).ok()
     }
 
     /// Sends a window of commands, and within the extent a new one for each reply. Returns when all
@@ -69,9 +70,11 @@ impl Client {
         while in_flight > 0 {
             self.socket.write_all(&self.output).context("cannot send commands")?;
             self.output.clear();
-            let count =
-                self.socket.read(&mut self.input[filled..]).context("the leader does not reply")?;
-            ensure!(count > 0, "the leader has closed the connection");
+            let count = self
+                .socket
+                .read(&mut self.input[filled..])
+                .context("the replica does not reply")?;
+            ensure!(count > 0, "the replica has closed the connection");
             filled += count;
 
             let now = Instant::now();
@@ -79,7 +82,7 @@ impl Client {
             for start in (0..used).step_by(8) {
                 let id = u64::from_le_bytes(self.input[start..start + 8].try_into()?);
                 let sent = sent_at.get_mut(id as usize).and_then(Option::take);
-                record(now - sent.context("the leader has replied with an unknown id")?);
+                record(now - sent.context("the replica has replied with an unknown id")?);
 
                 let goes_on = match extent {
                     Extent::Until(end) => now < end,

@@ -1,12 +1,13 @@
-//! Three replica processes, and a client at their leader.
+//! Three replica processes, and the clients at one of them.
 
 use crate::callgrind;
 use crate::client::{Client, Extent, ask};
-use crate::disk::Disk;
-use crate::options::{Options, Storage};
-use crate::system::Subject;
+use crate::disk::{self, Disk};
+use crate::links::{self, Links};
+use crate::options::{Load, Options, Storage};
+use crate::system::{Subject, System};
 use anyhow::{Context, Result, ensure};
-use peerbench::{ASK_DIGEST, ASK_LEADER};
+use peerbench::{ASK_DIGEST, ASK_LEADER, NOT_LEADER};
 use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -31,9 +32,10 @@ pub struct Cluster {
     replicas: Vec<Child>,
     /// Their standard inputs, for `dump.c`.
     inputs: Vec<UnixStream>,
-    clients: Vec<SocketAddr>,
-    client: Option<Client>,
-    command_bytes: usize,
+    pub links: Option<Links>,
+    client_addresses: Vec<SocketAddr>,
+    clients: Vec<Client>,
+    load: Load,
     dir: PathBuf,
 }
 
@@ -61,9 +63,10 @@ impl Cluster {
             disk: Disk::create(&dir)?,
             replicas: vec![],
             inputs: vec![],
-            clients: clients.to_vec(),
-            client: None,
-            command_bytes: options.bytes,
+            links: (options.load.round_trip > 0).then(|| Links::start(&addresses)).transpose()?,
+            client_addresses: clients.to_vec(),
+            clients: vec![],
+            load: options.load,
             dir,
         };
 
@@ -73,15 +76,26 @@ impl Cluster {
             cluster.inputs.push(input);
 
             let mut command = Command::new(&program);
+            let mut libraries = vec![];
             if options.counts {
                 command = callgrind::command(&cluster.profile_path(id));
-                command.env("LD_PRELOAD", DUMP_LIBRARY).arg(&program).arg("--slow-timers");
+                command.arg(&program).arg("--slow-timers");
+                libraries.push(DUMP_LIBRARY);
             } else if storage != Storage::Mem {
                 let latency = (storage == Storage::Fixed).then_some(options.sync_microseconds);
                 cluster.disk.attach(&mut command, latency);
+                libraries.push(disk::LIBRARY);
+            }
+            if let Some(links) = &cluster.links {
+                links.attach(&mut command);
+                libraries.push(links::LIBRARY);
+                // Its requests time out after one interval of its heartbeats.
+                let is_impatient = subject == Subject::Current(System::Openraft);
+                command.args(is_impatient.then_some("--slow-timers"));
             }
 
             command
+                .env("LD_PRELOAD", libraries.join(":"))
                 .args(arguments)
                 .args(options.structs.then_some("--structs"))
                 .args(["--id", &id.to_string()])
@@ -102,27 +116,35 @@ impl Cluster {
     /// Sends the first commands, which may cause an election, and waits until all replicas have
     /// them.
     pub fn settle(&mut self) -> Result<()> {
-        self.client()?.run(1, Extent::Commands(SETTLE_COMMANDS), |_| {})?;
+        let leader = self.find(ASK_LEADER)?;
+        let mut client = Client::connect(leader, self.load.bytes)?;
+        client.run(1, Extent::Commands(SETTLE_COMMANDS), |_| {})?;
         self.check_agreement()
     }
 
-    /// The client, connected to the current leader.
-    pub fn client(&mut self) -> Result<&mut Client> {
-        if let Some(client) = self.client.take() {
-            if client.is_at_leader() {
-                return Ok(self.client.insert(client));
+    /// The clients, connected to a replica that has the role of the load at present.
+    pub fn clients(&mut self) -> Result<&mut [Client]> {
+        let role = if self.load.at_follower { NOT_LEADER } else { ASK_LEADER };
+        if self.clients.first().and_then(Client::role) != Some(role) {
+            if !self.clients.is_empty() {
+                eprintln!("{}: the leader has changed", self.subject);
             }
-            eprintln!("{}: the leader has changed", self.subject);
-        }
 
-        let leads =
-            |address: &SocketAddr| ask(*address, ASK_LEADER).is_ok_and(|reply| reply == ASK_LEADER);
-        let leader = retry(|| match self.check_alive() {
-            Ok(()) => self.clients.iter().copied().find(leads).map(Ok),
+            let address = self.find(role)?;
+            let clients = (0..self.load.clients).map(|_| Client::connect(address, self.load.bytes));
+            self.clients = clients.collect::<Result<_>>()?;
+        }
+        Ok(&mut self.clients)
+    }
+
+    /// The address of a replica with this reply to [`ASK_LEADER`].
+    fn find(&mut self, role: u64) -> Result<SocketAddr> {
+        let has_role = |address: &SocketAddr| ask(*address, ASK_LEADER).is_ok_and(|it| it == role);
+        let address = retry(|| match self.check_alive() {
+            Ok(()) => self.client_addresses.iter().copied().find(has_role).map(Ok),
             Err(error) => Some(Err(error)),
         });
-        let leader = leader.context("no replica leads")??;
-        Ok(self.client.insert(Client::connect(leader, self.command_bytes)?))
+        address.context("no replica leads")?
     }
 
     /// The user and system time of all replicas.
@@ -147,7 +169,7 @@ impl Cluster {
     pub fn check_agreement(&self) -> Result<()> {
         let agree = || {
             let digests: Vec<u64> = self
-                .clients
+                .client_addresses
                 .iter()
                 .map(|address| ask(*address, ASK_DIGEST).ok())
                 .collect::<Option<_>>()?;

@@ -57,7 +57,7 @@ fn bursts(window: usize) -> usize {
 /// Returns the counts of each replica.
 fn count(cluster: &mut Cluster, window: usize, name: &str) -> Result<Vec<Counts>> {
     let send = |cluster: &mut Cluster, bursts| {
-        let client = cluster.client()?;
+        let client = &mut cluster.clients()?[0];
         (0..bursts).try_for_each(|_| client.run(window, Extent::Commands(window as u64), |_| {}))
     };
     send(cluster, bursts(window) / 2)?;

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-const LIBRARY: &str = concat!(env!("OUT_DIR"), "/disk.so");
+pub const LIBRARY: &str = concat!(env!("OUT_DIR"), "/disk.so");
 /// Longer than the pauses of a background job.
 const QUIET_PERIOD: Duration = Duration::from_millis(10);
 const QUIET_TIMEOUT: Duration = Duration::from_secs(30);
@@ -30,8 +30,9 @@ impl Disk {
         Ok(Disk(path))
     }
 
+    /// The replica also has to preload the [`LIBRARY`].
     pub fn attach(&self, replica: &mut Command, sync_microseconds: Option<u64>) {
-        replica.env("LD_PRELOAD", LIBRARY).env("PEERBENCH_COUNTERS", &self.0);
+        replica.env("PEERBENCH_COUNTERS", &self.0);
         if let Some(microseconds) = sync_microseconds {
             replica.env("PEERBENCH_SYNC_MICROSECONDS", microseconds.to_string());
         }
@@ -81,7 +82,7 @@ mod tests {
             let disk = Disk::create(&dir)?;
             let mut dd = Command::new("dd");
             dd.current_dir(&dir).args(["if=/dev/zero", "bs=1000", "count=3"]).args(arguments);
-            disk.attach(&mut dd, Some(50_000));
+            disk.attach(dd.env("LD_PRELOAD", LIBRARY), Some(50_000));
 
             let start = Instant::now();
             assert!(dd.output()?.status.success());

@@ -8,11 +8,13 @@ mod client;
 mod cluster;
 mod counting;
 mod disk;
+mod links;
 mod options;
 mod report;
 mod scheduling;
 mod system;
 mod timing;
+mod wide;
 
 use anyhow::Result;
 use clap::Parser;
@@ -21,12 +23,14 @@ use scheduling::Scheduling;
 
 fn main() -> Result<()> {
     let options = Options::parse();
+    options.check_load()?;
     options.prepare_directories()?;
     if !options.no_build {
         system::build(&options.systems)?;
     }
 
-    let Options { bytes, rounds, sync_microseconds, .. } = options;
+    let Options { load, rounds, sync_microseconds, .. } = options;
+    let load = if options.wide { String::new() } else { format!(" {load}") };
     let commands = if options.structs { "structured commands" } else { "commands" };
     for storage in options.storages() {
         let place = match storage {
@@ -40,11 +44,15 @@ fn main() -> Result<()> {
             ("three replicas together under callgrind".into(), tables)
         } else {
             let scheduling = Scheduling::choose(storage, !options.no_real_time);
-            let samples = scheduling.run(|| timing::measure(&options, storage))?;
-            let tables = samples.tables(&options.subjects(), &options.windows);
+            let tables = if options.wide {
+                wide::table(&options, storage, scheduling)?
+            } else {
+                let samples = scheduling.run(|| timing::measure(&options, storage))?;
+                samples.tables(&options.subjects(), &options.windows)
+            };
             (format!("{scheduling}, medians of {rounds} rounds"), tables)
         };
-        print!("{place}, {commands} of {bytes} bytes, {method}.\n\n{tables}");
+        print!("{place}, {commands}{load}, {method}.\n\n{tables}");
     }
     Ok(())
 }

@@ -2,8 +2,9 @@
 
 use crate::system::{Subject, System};
 use anyhow::{Context, Result, ensure};
-use clap::{Parser, ValueEnum, builder::RangedU64ValueParser};
+use clap::{Args, Parser, ValueEnum, builder::RangedU64ValueParser};
 use std::collections::BTreeSet;
+use std::fmt;
 use std::path::{Path, PathBuf};
 
 /// The type of a Linux file system in RAM, where a sync does nothing.
@@ -20,9 +21,43 @@ pub enum Storage {
     Mem,
 }
 
+/// What the clusters are measured with.
+#[derive(Clone, Copy, Args)]
+pub struct Load {
+    /// How many connections share the commands in flight.
+    #[arg(long, default_value_t = 1, value_parser = RangedU64ValueParser::<usize>::new().range(1..=64))]
+    pub clients: usize,
+    /// Connects the clients to a follower. Systems that refuse commands there are left out.
+    #[arg(long)]
+    pub at_follower: bool,
+    /// The size of a command.
+    #[arg(long, default_value_t = 128, value_parser = RangedU64ValueParser::<usize>::new().range(8..=32_768))]
+    pub bytes: usize,
+    /// The round trip between replicas, in milliseconds. A slice then lasts for at least 20 of them.
+    #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u64).range(0..=500))]
+    pub round_trip: u64,
+}
+
+impl fmt::Display for Load {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Load { clients, at_follower, bytes, round_trip } = *self;
+        write!(f, "of {bytes} bytes")?;
+        if clients > 1 {
+            write!(f, " from {clients} clients")?;
+        }
+        if at_follower {
+            f.write_str(" at a follower")?;
+        }
+        if round_trip > 0 {
+            write!(f, ", a round trip of {round_trip} ms")?;
+        }
+        Ok(())
+    }
+}
+
 /// Measures heardof-log beside other replication libraries: three replicas and a client on this
 /// machine.
-#[derive(Parser)]
+#[derive(Clone, Parser)]
 #[command(after_help = "Example: peerbench --systems handle-thread,omnipaxos --rounds 9")]
 pub struct Options {
     /// What is measured. Ratios are to OmniPaxos, or else to the last one.
@@ -34,18 +69,20 @@ pub struct Options {
     pub systems: Vec<System>,
     /// Where the log is kept. In memory, all processes share one core.
     #[arg(long, value_delimiter = ',', default_value = "fsync,fixed,mem")]
-    modes: Vec<Storage>,
+    pub modes: Vec<Storage>,
     /// How many commands are in flight.
     #[arg(long, value_delimiter = ',', default_value = "1,64,512", value_parser = RangedU64ValueParser::<usize>::new().range(1..=4096))]
     pub windows: Vec<usize>,
-    /// The size of a command.
-    #[arg(long, default_value_t = 128, value_parser = RangedU64ValueParser::<usize>::new().range(8..=4096))]
-    pub bytes: usize,
+    #[command(flatten)]
+    pub load: Load,
+    /// Prints one table for several clients, a follower, long commands and long round trips.
+    #[arg(long, conflicts_with_all = ["Load", "windows", "counts"])]
+    pub wide: bool,
     /// Makes each command an enum of structs, which every system encodes and decodes.
     #[arg(long)]
     pub structs: bool,
     /// Counts instructions, allocations and system calls instead of timing. Needs valgrind.
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = ["clients", "round_trip"])]
     pub counts: bool,
     /// How often each system is measured.
     #[arg(long, default_value_t = 5, value_parser = RangedU64ValueParser::<usize>::new().range(1..))]
@@ -70,10 +107,10 @@ pub struct Options {
     pub baseline: Option<PathBuf>,
     /// Where the data directories of the mode `fixed` and of `--counts` are created.
     #[arg(long, default_value = "/dev/shm")]
-    ram_dir: PathBuf,
+    pub ram_dir: PathBuf,
     /// Where the other data directories are created.
     #[arg(long, default_value = concat!(env!("CARGO_MANIFEST_DIR"), "/target"))]
-    dir: PathBuf,
+    pub dir: PathBuf,
     /// The first port on 127.0.0.1. Each system takes six.
     #[arg(long, default_value_t = 25_000, value_parser = clap::value_parser!(u16).range(1..=65_530))]
     pub port: u16,
@@ -89,13 +126,23 @@ impl Options {
     pub fn subjects(&self) -> Vec<Subject> {
         let mut seen = BTreeSet::new();
         let mut subjects = vec![];
-        for &system in self.systems.iter().filter(|system| seen.insert(**system)) {
+        let able = self.systems.iter().filter(|it| it.forwards() || !self.load.at_follower);
+        for &system in able.filter(|system| seen.insert(**system)) {
             subjects.push(Subject::Current(system));
             if self.baseline.is_some() && system.is_heardof() {
                 subjects.push(Subject::Baseline(system));
             }
         }
         subjects
+    }
+
+    pub fn check_load(&self) -> Result<()> {
+        ensure!(!self.subjects().is_empty(), "none of these systems takes commands at a follower");
+        ensure!(
+            self.windows.iter().all(|window| window % self.load.clients == 0),
+            "expected multiples of --clients in --windows"
+        );
+        Ok(())
     }
 
     /// The modes to run. Counts do not depend on the kind of disk.

@@ -36,11 +36,7 @@ impl Samples {
 
     /// One table for each quantity.
     pub fn tables(&self, systems: &[Subject], windows: &[usize]) -> String {
-        let omnipaxos = Subject::Current(System::Omnipaxos);
-        let Some(&base) = systems.iter().find(|system| **system == omnipaxos).or(systems.last())
-        else {
-            return String::new();
-        };
+        let base = base(systems);
         let others = Vec::from_iter(systems.iter().copied().filter(|system| *system != base));
 
         let values =
@@ -79,8 +75,14 @@ impl Samples {
         tables.concat()
     }
 
+    /// The median of the commands per second, if the system was measured.
+    pub fn rate(&self, system: Subject, window: usize) -> Option<f64> {
+        let samples = self.0.get(&(system, window))?;
+        Some(median(samples.iter().map(|sample| sample.per_second).collect()))
+    }
+
     /// Compares the rates within each round, so that a slow period of the machine affects both.
-    fn ratio(&self, system: Subject, base: Subject, window: usize) -> String {
+    pub fn ratio(&self, system: Subject, base: Subject, window: usize) -> String {
         let pairs = self.0[&(system, window)].iter().zip(&self.0[&(base, window)]);
         let ratios: Vec<f64> =
             pairs.map(|(sample, base)| sample.per_second / base.per_second).collect();
@@ -89,6 +91,13 @@ impl Samples {
         });
         format!("{:.2} ({least:.2} to {most:.2})", median(ratios))
     }
+}
+
+/// The system to which the others are compared.
+pub fn base(systems: &[Subject]) -> Subject {
+    let omnipaxos = Subject::Current(System::Omnipaxos);
+    let base = systems.iter().find(|system| **system == omnipaxos).or(systems.last());
+    *base.expect("the options name a system")
 }
 
 /// A table with a row for each system and a column for each window.

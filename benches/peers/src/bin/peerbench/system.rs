@@ -23,6 +23,8 @@ pub enum System {
     SegmentsLocal,
     /// Replication without consensus.
     Floor,
+    /// The same with the sync on another thread.
+    FloorThread,
     /// OmniPaxos 0.2.4.
     Omnipaxos,
     /// OmniPaxos with a storage that drops old entries and reuses its file.
@@ -61,6 +63,8 @@ impl Subject {
         let arguments: &[&str] = match system {
             System::OmnipaxosReuse => &["--reuse"],
             System::HandleThread => &["--own-thread"],
+            System::Floor => &["--reuse"],
+            System::FloorThread => &["--reuse", "--sync-thread"],
             System::Segments => &["--stable-log", "--threads"],
             System::SegmentsLocal => &["--stable-log"],
             _ => &[],
@@ -87,6 +91,11 @@ impl System {
         matches!(self.program(), Program::Example { .. })
     }
 
+    /// Whether a follower passes commands to its leader.
+    pub fn forwards(self) -> bool {
+        !matches!(self, System::Floor | System::FloorThread | System::Openraft)
+    }
+
     fn program(self) -> Program {
         match self {
             System::Handle | System::HandleThread | System::Segments | System::SegmentsLocal => {
@@ -96,7 +105,9 @@ impl System {
             System::StableLog => {
                 Program::Example { package: "heardof-runtime", name: "peer_runtime" }
             }
-            System::Floor => Program::Own { name: "floor-node", features: "" },
+            System::Floor | System::FloorThread => {
+                Program::Own { name: "floor-node", features: "" }
+            }
             System::Omnipaxos | System::OmnipaxosReuse => {
                 Program::Own { name: "omnipaxos-node", features: "" }
             }
@@ -115,6 +126,7 @@ impl fmt::Display for System {
             System::Segments => "segments",
             System::SegmentsLocal => "segments, local",
             System::Floor => "no consensus",
+            System::FloorThread => "no consensus, sync thread",
             System::Omnipaxos => "OmniPaxos",
             System::OmnipaxosReuse => "OmniPaxos, reuse",
             System::Openraft => "openraft",

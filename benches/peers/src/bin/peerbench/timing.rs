@@ -7,11 +7,16 @@ use crate::options::{Options, Storage};
 use crate::report::{Sample, Samples};
 use anyhow::{Result, ensure};
 use hdrhistogram::Histogram;
+use std::thread;
 use std::time::{Duration, Instant};
 
 const WARM_UP_WINDOW: usize = 512;
 /// The length and the id in front of a payload.
 const REQUEST_HEAD_BYTES: u64 = 12;
+/// A slice lasts for at least so many round trips, so that its first and last one count little.
+const ROUND_TRIPS_PER_SLICE: u64 = 20;
+/// The time in which replicas adapt their time-outs to a round trip.
+const ADAPTATION: Duration = Duration::from_secs(2);
 
 pub fn measure(options: &Options, storage: Storage) -> Result<Samples> {
     let mut samples = Samples::default();
@@ -24,6 +29,11 @@ pub fn measure(options: &Options, storage: Storage) -> Result<Samples> {
             let mut cluster = Cluster::start(options, storage, subject, position)?;
             cluster.with_logs(|cluster| warm_up(options, storage, cluster))?;
             clusters.push(cluster);
+        }
+        if options.load.round_trip > 0 {
+            let round_trip = Duration::from_millis(options.load.round_trip);
+            clusters.iter().flat_map(|it| &it.links).for_each(|it| it.set_round_trip(round_trip));
+            thread::sleep(ADAPTATION);
         }
 
         for round in rounds {
@@ -50,11 +60,11 @@ pub fn measure(options: &Options, storage: Storage) -> Result<Samples> {
 /// Takes a new cluster past the files and the memory that it has prepared at its start.
 fn warm_up(options: &Options, storage: Storage, cluster: &mut Cluster) -> Result<()> {
     let megabytes = options.warm_up_megabytes / if storage == Storage::Mem { 4 } else { 1 };
-    let commands = (megabytes << 20) / (options.bytes as u64 + REQUEST_HEAD_BYTES);
+    let commands = (megabytes << 20) / (options.load.bytes as u64 + REQUEST_HEAD_BYTES);
     eprintln!("{}: warming up with {megabytes} MB", cluster.subject);
 
     cluster.settle()?;
-    cluster.client()?.run(WARM_UP_WINDOW, Extent::Commands(commands), |_| {})?;
+    cluster.clients()?[0].run(WARM_UP_WINDOW, Extent::Commands(commands), |_| {})?;
     cluster.disk.wait_until_quiet()?;
 
     // Unseen syncs would have no latency.
@@ -67,8 +77,10 @@ fn warm_up(options: &Options, storage: Storage, cluster: &mut Cluster) -> Result
 
 /// One sample of each cluster. The order is reversed from one slice to the next.
 fn alternate(options: &Options, clusters: &mut [Cluster], window: usize) -> Result<Vec<Sample>> {
-    let slices = options.milliseconds.div_ceil(options.slice_milliseconds) as u32;
+    let shortest = ROUND_TRIPS_PER_SLICE * options.load.round_trip;
+    let slices = options.milliseconds.div_ceil(options.slice_milliseconds.max(shortest)) as u32;
     let length = Duration::from_millis(options.milliseconds) / slices;
+    let length = length.max(Duration::from_millis(shortest));
     let mut tallies = clusters.iter().map(Tally::new).collect::<Result<Vec<_>>>()?;
 
     let mut turns = Vec::from_iter(clusters.iter_mut().zip(&mut tallies));
@@ -111,13 +123,23 @@ impl Tally {
 
     fn add_slice(&mut self, cluster: &mut Cluster, window: usize, length: Duration) -> Result<()> {
         let cpu_before = cluster.cpu_seconds()?;
-        let client = cluster.client()?;
+        let clients = cluster.clients()?;
+        let share = window / clients.len();
+        let mut latencies = vec![Histogram::<u64>::new_from(&self.latencies); clients.len()];
 
         let start = Instant::now();
-        client.run(window, Extent::Until(start + length), |latency| {
-            self.latencies.saturating_record(latency.as_nanos() as u64);
+        thread::scope(|scope| {
+            let runs = clients.iter_mut().zip(&mut latencies).map(|(client, latencies)| {
+                let record =
+                    |latency: Duration| latencies.saturating_record(latency.as_nanos() as u64);
+                scope.spawn(move || client.run(share, Extent::Until(start + length), record))
+            });
+            Vec::from_iter(runs)
+                .into_iter()
+                .try_for_each(|run| run.join().expect("no client panics"))
         })?;
         self.loaded += start.elapsed();
+        latencies.into_iter().for_each(|latencies| self.latencies += latencies);
 
         // Background work must not slow down the next system.
         self.overhang += cluster.disk.wait_until_quiet()?;
@@ -137,7 +159,7 @@ impl Tally {
             p99: latency(0.99),
             cpu: self.cpu * 1e6 / commands,
             commands,
-            command_bytes: commands * (options.bytes * REPLICAS) as f64,
+            command_bytes: commands * (options.load.bytes * REPLICAS) as f64,
             syncs: (disk.syncs - self.disk_at_start.syncs) as f64,
             written: (disk.bytes - self.disk_at_start.bytes) as f64,
             overhang: self.overhang.div_duration_f64(self.loaded),
