@@ -18,6 +18,7 @@ mod journal_file;
 mod load;
 mod loss;
 mod offline;
+mod overlap;
 mod replay_time;
 mod sizes;
 mod snapshots;
@@ -43,8 +44,9 @@ use files::{Files, RESERVE, is_full};
 use heardof_net::NetError;
 use heardof_node::InstanceId;
 use heardof_node::storage::Owner;
-use journal_file::{GROWTH_BYTES, JournalFile, NextJournal};
+use journal_file::{GROWTH_BYTES, JournalFile, NextJournal, Unsynced};
 use load::{Loaded, Loader, Restoring, load};
+use overlap::{Overlap, Syncer};
 use sizes::JOURNAL_BYTES;
 use snapshots::Snapshots;
 use std::collections::BTreeMap;
@@ -82,6 +84,7 @@ pub struct Disk {
     carried_bytes: u64,
     /// A write for which there was no space, and when it is tried again.
     stuck: Option<(Write, u64)>,
+    pub(crate) overlap: Overlap,
     snapshots: Snapshots,
     commit_timer: CommitTimer,
     /// Set once the disk has been full.
@@ -201,6 +204,7 @@ impl Disk {
             rounds: std::mem::take(&mut loaded.rounds),
             carried_bytes: 0,
             stuck: None,
+            overlap: Overlap::default(),
             snapshots: Snapshots { bytes: loaded.snapshot_bytes, ..Snapshots::default() },
             commit_timer: CommitTimer::default(),
             scarcity: None,
@@ -236,11 +240,12 @@ impl Disk {
     /// that is at most a few slots behind.
     pub(crate) fn durable_slots<S: InnerMachine>(&self, replica: &Replica<S>) -> Option<u64> {
         let (journal, _) = self.current.as_ref()?;
+        let synced = self.synced_slots()?;
         // A state that was installed since the last sync is not yet known to be missing.
         let is_whole = journal.noted() >= replica.first_retained()
             && journal.sealed_epoch() == replica.members().epoch
-            && self.has_slots_before(journal.sealed());
-        is_whole.then_some(journal.sealed())
+            && self.has_slots_before(synced);
+        is_whole.then_some(synced)
     }
 
     /// What the directory with this number can confirm to the other members.
@@ -263,8 +268,13 @@ impl Disk {
 
     /// Whether a restart would find all slots before this one.
     pub(crate) fn has_slots_before(&self, slot: u64) -> bool {
-        let is_written = self.current.as_ref().is_some_and(|(journal, _)| journal.sealed() >= slot);
-        is_written && !self.snapshots.has_gap() && self.stuck.is_none()
+        self.synced_slots() >= Some(slot) && !self.snapshots.has_gap() && self.stuck.is_none()
+    }
+
+    /// The synced writes have recorded the decisions before this slot, unless one waits for space.
+    fn synced_slots(&self) -> Option<u64> {
+        let (journal, _) = self.current.as_ref()?;
+        Some(self.overlap.write().map_or(journal.sealed(), |write| write.follows))
     }
 
     /// What it has for the segment with this first slot.
@@ -417,6 +427,17 @@ impl Disk {
         let is_last = self.is_closing && replica.snapshot_slot() < replica.applied();
         let commits = is_continuous
             && (is_last || self.commit_timer.is_due(replica, now, self.files.env.size_divisor));
+        let needs_all =
+            commits || may_end || self.is_closing || self.is_flushing || replica.has_failed();
+
+        // Whatever else is stored is durable at the end of its turn.
+        let may_overlap = is_continuous && !needs_all && !journal.has_more_than_slots(replica);
+        if may_overlap && self.overlap.is_busy(now) {
+            return Ok(vec![]);
+        }
+        let mut resumed = self.end_overlap(replica)?;
+
+        let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
         let write = match self.stuck.take() {
             // The clock starts again in each epoch.
             Some((write, retry_at)) if now < retry_at && retry_at <= now + RETRY_WRITE => {
@@ -425,17 +446,15 @@ impl Disk {
             }
             Some((write, _)) => Some(write),
             None if self.snapshots.uses_reserve => None,
-            None if commits
-                || may_end
-                || self.is_closing
-                || self.is_flushing
-                || replica.has_failed() =>
-            {
-                journal.write_last(replica)
-            }
+            None if needs_all => journal.write_last(replica),
             None => journal.write(replica),
         };
-        let mut resumed = write.map_or(Ok(vec![]), |write| self.write(write, replica, now))?;
+        let syncer = write.as_ref().filter(|_| may_overlap).map_or(Syncer::Replica, |write| {
+            self.overlap.place(&self.files.env, write, !resumed.is_empty())
+        });
+        let written = write.map_or(Ok(vec![]), |write| self.write(write, syncer, replica, now))?;
+        let has_votes = !written.is_empty() || self.overlap.is_running();
+        resumed.extend(written);
         if commits
             && self.stuck.is_none()
             && self
@@ -465,7 +484,7 @@ impl Disk {
         let needs_snapshot = (may_end || !is_continuous) && self.needs_snapshot();
         if self.scarcity.is_none() || self.next.is_some() {
             let has_written =
-                is_continuous && (!resumed.is_empty() || had_rounds && self.has_written_rounds());
+                is_continuous && (has_votes || had_rounds && self.has_written_rounds());
             resumed.extend(self.rotate(replica, now, has_written, needs_snapshot)?);
         } else if needs_snapshot || self.stuck.is_some() && self.snapshots.may_start() {
             resumed.extend(self.free_space(replica, now)?);
@@ -506,12 +525,19 @@ impl Disk {
     fn write<S: InnerMachine>(
         &mut self,
         write: Write,
+        syncer: Syncer,
         replica: &mut Replica<S>,
         now: u64,
     ) -> io::Result<Resumed> {
         let Some((_, file)) = &mut self.current else { return Ok(vec![]) };
         match file.append(&self.files, self.filled.end, &write.bytes) {
-            Ok(()) => {
+            // A journal gets its name after its first sync.
+            Ok(unsynced) if syncer == Syncer::Worker && file.temporary.is_none() => {
+                self.overlap.begin(&self.files.env, write, unsynced, now);
+                Ok(vec![])
+            }
+            Ok(unsynced) => {
+                unsynced.sync()?;
                 self.has_synced = true;
                 self.publish().map(|()| write.done(replica))
             }
@@ -522,6 +548,12 @@ impl Disk {
             }
             Err(error) => Err(error),
         }
+    }
+
+    /// Waits for the sync on the worker, if there is one.
+    #[inline]
+    fn end_overlap<S: InnerMachine>(&mut self, replica: &mut Replica<S>) -> io::Result<Resumed> {
+        Ok(self.overlap.end()?.map_or(vec![], |write| write.done(replica)))
     }
 
     /// Names the current journal after its first write, and then records that it exists. No message
@@ -552,10 +584,14 @@ impl Disk {
         let first_slot = self.snapshots.copy.as_ref().map_or(replica.applied(), |copy| copy.slot);
         let (journal, first) =
             Journal::since(first_slot, &self.owner, replica, old.votes().clone(), &self.rounds);
-        if let Err(error) = file.append(&self.files, self.filled.end, &first.bytes) {
+        let appended = file.append(&self.files, self.filled.end, &first.bytes);
+        if let Err(error) = appended.and_then(Unsynced::sync) {
             file.discard(&self.files);
             return Err(error);
         }
+
+        // Only the last journal may end in a torn write.
+        let mut resumed = self.end_overlap(replica)?;
         let (mut old, old_file) =
             self.current.replace((journal, file)).expect("there was a journal");
         self.publish()?;
@@ -565,7 +601,7 @@ impl Disk {
         self.older_bytes += old_file.used;
         self.carried_bytes = self.rounds.size();
         old_file.discard(&self.files);
-        let mut resumed = old.take_waits();
+        resumed.extend(old.take_waits());
         resumed.extend(self.stuck.take().map_or(vec![], |(write, _)| write.done(replica)));
         replica.reserve(first.reserves);
         Ok(resumed)

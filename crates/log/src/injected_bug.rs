@@ -14,6 +14,8 @@ heardof_core::bugs! {
     WindowIgnored "window-ignored",
     /// A vote is sent without being written to disk.
     VoteUnkept "vote-unkept",
+    /// A vote is sent while a worker still syncs it.
+    VoteUnsynced "vote-unsynced",
     /// A restarted replica continues in the phase in which it had already sent messages.
     SamePhase "same-phase",
     /// A replica that has lost its state votes at once in the others' current slots.

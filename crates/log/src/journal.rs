@@ -95,9 +95,16 @@ pub(crate) struct Write {
     epoch: u64,
     /// After this write, the replica may lead the slots before this one.
     pub reserves: u64,
+    /// The writes before it have recorded the decisions before this slot.
+    pub follows: u64,
 }
 
 impl Write {
+    /// How many instances wait for it.
+    pub(crate) fn instances(&self) -> usize {
+        self.waits.len()
+    }
+
     /// Reports the write as durable, so the replica may lead further slots. Returns the instances
     /// that resume, and the rounds that they enter.
     pub(crate) fn done<S: InnerMachine>(self, replica: &mut Replica<S>) -> Vec<(InstanceId, u64)> {
@@ -262,9 +269,13 @@ impl Journal {
     /// The next write, if one is due, for example because an instance waits for it.
     pub(crate) fn write<S: InnerMachine>(&mut self, replica: &Replica<S>) -> Option<Write> {
         let urgent = !self.waits.is_empty()
-            || self.has_new_rounds
             || self.size > MUCH
             || replica.applied() + AHEAD / 2 > self.reserved;
+        (urgent || self.has_more_than_slots(replica)).then(|| self.seal(replica))
+    }
+
+    /// Whether anything besides the instances of slots waits for the next write.
+    pub(crate) fn has_more_than_slots<S: InnerMachine>(&self, replica: &Replica<S>) -> bool {
         // Without it a restart before the first vote would count as the loss of the disk.
         let has_place = || {
             replica.votes_from() != self.votes_from
@@ -274,7 +285,7 @@ impl Journal {
         let has_members = self.sealed_epoch != replica.members().epoch;
         // The next segment starts only after its seal is durable.
         let has_seal = (self.sealed + 1..=self.noted).contains(&replica.segment().first);
-        (urgent || has_members || has_seal || has_place()).then(|| self.seal(replica))
+        self.has_new_rounds || has_members || has_seal || has_place()
     }
 
     /// Like [`write`](Journal::write), for a replica that is about to exit: its next start is to
@@ -299,6 +310,7 @@ impl Journal {
             self.standing = replica.membership.standing().clone();
             self.log.put_parts(STANDING, None, &[self.standing.to_string().as_bytes()]);
         }
+        let follows = self.sealed;
         (self.sealed, self.sealed_epoch) = (self.noted, replica.members().epoch);
         // The held release ignores this word, whereas it would refuse a line in the standing.
         let hold = self.standing.formats.hold().map(|protocol| u64::from(protocol).to_le_bytes());
@@ -315,6 +327,7 @@ impl Journal {
             waits: std::mem::take(&mut self.waits),
             epoch: self.epoch,
             reserves: self.reserved,
+            follows,
         }
     }
 }

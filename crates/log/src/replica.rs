@@ -30,7 +30,7 @@
 //! | `reads` | reads of own clients, which need no slot; the same under an algorithm |
 //! | `sessions` | which commands were executed |
 //! | `forwarding` | commands on their way to the leader, and those of other replicas' clients |
-//! | `proposals` | what this replica proposes while it leads |
+//! | `proposals`, `window` | what this replica proposes while it leads; how many bytes may be under way, and when a slot opens |
 //! | `leadership` | which replica leads which slot; silent leaders, candidates and successors |
 //! | `advice` | what the server knows of the links between the members |
 //! | `voting` | in which slots this replica votes |
@@ -69,6 +69,7 @@ mod seals;
 mod sessions;
 mod snapshots;
 mod voting;
+mod window;
 
 pub(crate) use advice::{Access, Advice};
 pub(crate) use answers::Answered;
@@ -100,6 +101,7 @@ use reads::{Question, ReadQueue};
 use recovery::Recovery;
 use sessions::Sessions;
 use voting::Voting;
+use window::Window;
 
 use crate::activity::{Activity, Watchdog};
 use crate::batch::{Batch, MAX_COMMAND, Record};
@@ -147,6 +149,7 @@ pub struct Replica<S> {
     pub(crate) question: Question,
     forwarded: Forwarded,
     proposals: Proposals,
+    pub(crate) window: Window,
     leadership: Leadership,
     /// `None` without a server. The replica then stands for election whenever its timer expires.
     advice: Option<Advice>,
@@ -197,6 +200,7 @@ impl<S: InnerMachine> Replica<S> {
             question: Question::after(incarnation),
             forwarded: Forwarded::default(),
             proposals: Proposals::default(),
+            window: Window::default(),
             leadership: Leadership::new(me, incarnation),
             advice: None,
             voting: Voting::default(),
@@ -303,6 +307,11 @@ impl<S: InnerMachine> Replica<S> {
     #[inline]
     pub fn waiting(&self) -> usize {
         self.commands.open_bytes
+    }
+    /// How many more bytes of own commands may wait for their answers.
+    #[inline]
+    pub(crate) fn room(&self) -> usize {
+        self.window.waiting_bytes().saturating_sub(self.commands.open_bytes)
     }
 
     /// Submits a command from a client of this replica.

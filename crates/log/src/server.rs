@@ -80,7 +80,7 @@ mod warm_up;
 pub use crate::metrics::Figures;
 use authentication::{Authentication, Lendable};
 use catch_up::CatchUp;
-use clients::connections::{Connection, Connections, Flow, WAITING, WAITING_READS};
+use clients::connections::{Connection, Connections, Flow, WAITING_READS};
 use clients::embedded::Sessions;
 use clients::handle::{Calls, Handle, ServerState};
 use clients::operators::Operators;
@@ -230,6 +230,8 @@ pub(crate) struct Server<S, F: Protocol> {
     events: Events,
     timing: Timing,
     env: Environment,
+    /// The threads that start a turn have got its waker.
+    has_waker: bool,
     /// When the last turn was, in nanoseconds.
     now: u64,
 }
@@ -314,6 +316,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             warm_up,
             shutdown: Shutdown::new(config.stops.clone()),
             env: env.clone(),
+            has_waker: false,
             now: 0,
         }
     }
@@ -407,7 +410,17 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     }
 
     fn write_guarded(&mut self, clients: &mut impl Network) {
-        self.begin_embedded(clients);
+        if !self.has_waker {
+            match clients.waker() {
+                Ok(waker) => {
+                    self.has_waker = true;
+                    self.disk.iter_mut().for_each(|disk| disk.overlap.set_waker(waker.clone()));
+                    self.begin_embedded(waker, clients);
+                }
+                // The next turn tries again.
+                Err(error) => self.events.emit(&Event::warn("no_waker").with("why", error)),
+            }
+        }
         self.connections.update_overflow(clients);
         self.answer_clients(clients);
         if self.replica.has_failed() {
@@ -605,7 +618,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         // More of a request than that is not read, so it would never be complete.
         let is_endless = used == Some(0) && bytes.len() > MOST_UNUSED && room > 0 && open == 0;
         let used = used.filter(|_| !refused && (!is_endless || waits));
-        *is_full |= replica.waiting() > WAITING || replica.reads.bytes() > WAITING_READS;
+        *is_full |= replica.room() == 0 || replica.reads.bytes() > WAITING_READS;
         if room == 0 && !std::mem::replace(&mut flow.is_held, true) {
             held.push(client);
         }

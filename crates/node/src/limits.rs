@@ -66,8 +66,9 @@ pub const UNJOINED_SECTIONS: usize = 64;
 /// message that does not fit is dropped and counted.
 pub const MAX_LANE_BYTES: usize = 4 * 1024 * 1024;
 
-/// The capacity, in bytes, that an emptied buffer retains. The rest is freed after a burst.
-pub const MAX_ROOM: usize = 256 * 1024;
+/// The capacity, in bytes, that an emptied buffer retains. The rest is freed after a burst. A busy
+/// log passes a megabyte in each turn, and would pay a page fault for each new page.
+pub const MAX_ROOM: usize = 1280 * 1024;
 
 /// How many requests of the application may wait at an instance.
 pub const MAX_REQUESTS: usize = 1024;

@@ -22,8 +22,10 @@ use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
-/// After so many commands a new copy is taken, if that is cheap.
+/// After so many commands or bytes a new copy is taken, if that is cheap. Their buffer then needs no
+/// new memory.
 const COMMANDS: usize = 1024;
+const FEW_BYTES: usize = 512 << 10;
 /// After so many bytes of commands in any case.
 const BYTES: usize = 32 << 20;
 /// Copies take at most one part in so many of the time.
@@ -225,7 +227,10 @@ impl<S: State> Undo<S> {
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn remember(&mut self, execution: Execution, command: &[u8]) {
         self.since.push(execution, |out| out.extend_from_slice(command));
-        if self.since.len().is_multiple_of(COMMANDS) || self.since.size() >= BYTES {
+
+        // `BYTES` is a multiple of `FEW_BYTES`.
+        let has_passed_bytes = self.since.size() % FEW_BYTES < command.len();
+        if self.since.len().is_multiple_of(COMMANDS) || has_passed_bytes {
             self.copy_if_due();
         }
     }

@@ -19,8 +19,22 @@ const STEP_BYTES: u64 = 32 << 10;
 /// fill only about 40 MB a second.
 const MAX_PARTS_PER_SYNC: u64 = 8;
 
+/// A journal with a write that is not durable yet.
+#[must_use]
+pub(super) struct Unsynced(Arc<Mutex<Box<dyn File>>>);
+
+impl Unsynced {
+    /// A failed sync is never repeated: the system may have dropped what it could not write, and
+    /// report success the next time.
+    pub(super) fn sync(self) -> io::Result<()> {
+        lock(&self.0)
+            .sync_data()
+            .map_err(|error| io::Error::other(format!("cannot sync the journal to disk: {error}")))
+    }
+}
+
 pub(super) struct JournalFile {
-    file: Box<dyn File>,
+    file: Arc<Mutex<Box<dyn File>>>,
     /// `None` for a plain journal, which a start or a full disk begins.
     stamper: Option<Stamper>,
     /// Its path, as long as it is not named `journal.N`.
@@ -38,7 +52,7 @@ impl JournalFile {
         size: Option<u64>,
     ) -> io::Result<JournalFile> {
         let mut file = JournalFile {
-            file: files.open(&path, Mode::Create)?,
+            file: Arc::new(Mutex::new(files.open(&path, Mode::Create)?)),
             stamper: None,
             temporary: Some(path),
             used: 0,
@@ -51,12 +65,17 @@ impl JournalFile {
     }
 
     fn grow(&mut self, bytes: u64) -> io::Result<()> {
-        fill(&mut *self.file, bytes).map(|()| self.capacity += bytes)
+        fill(&mut **lock(&self.file), bytes).map(|()| self.capacity += bytes)
     }
 
-    /// Appends durably. If the disk is full, nothing is written. The first write stores `number`,
-    /// which the name of the journal must get.
-    pub(super) fn append(&mut self, files: &Files, number: u64, bytes: &[u8]) -> io::Result<()> {
+    /// If the disk is full, nothing is written. The first write stores `number`, which the name of
+    /// the journal must get.
+    pub(super) fn append(
+        &mut self,
+        files: &Files,
+        number: u64,
+        bytes: &[u8],
+    ) -> io::Result<Unsynced> {
         let end = match &self.stamper {
             Some(stamper) => stamper.end_of(bytes.len()),
             None => self.used + (bytes.len() + TRAILER) as u64,
@@ -67,20 +86,16 @@ impl JournalFile {
             grown.or_else(|error| if is_full(&error) { self.grow(missing) } else { Err(error) })?;
         }
 
+        let mut file = lock(&self.file);
         match &mut self.stamper {
             Some(stamper) => {
-                stamper.append(number, bytes, |part, at| self.file.write_all_at(part, at))?
+                stamper.append(number, bytes, |part, at| file.write_all_at(part, at))?
             }
-            None => self.file.write_all_at(bytes, self.used)?,
+            None => file.write_all_at(bytes, self.used)?,
         }
 
-        // A failed sync is never repeated: the system may have dropped what it could not write, and
-        // report success the next time.
-        self.file.sync_data().map_err(|error| {
-            io::Error::other(format!("cannot sync the journal to disk: {error}"))
-        })?;
         self.used = self.stamper.as_ref().map_or(self.used + bytes.len() as u64, Stamper::offset);
-        Ok(())
+        Ok(Unsynced(self.file.clone()))
     }
 
     /// Removes the file if it never became a journal.
@@ -175,7 +190,7 @@ impl NextJournal {
         let Draft { file, generation, .. } =
             file.inspect_err(|_| self.files.discard(&self.path))?;
         Ok(JournalFile {
-            file,
+            file: Arc::new(Mutex::new(file)),
             stamper: Some(Stamper::new(generation)),
             temporary: Some(self.path),
             used: 0,

@@ -5,6 +5,7 @@
 //! memory may have the last copy of the data.
 
 use super::Disk;
+use super::overlap::Overlap;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::replica::Replica;
@@ -25,6 +26,7 @@ impl Disk {
             self.is_lost = true;
             self.current = None;
             self.stuck = None;
+            self.overlap = Overlap::default();
             self.files.close();
         }
         self.is_lost

@@ -4,6 +4,7 @@
 
 use super::Disk;
 use super::journal_file::JournalFile;
+use super::overlap::Syncer;
 use super::sizes::{self, JOURNAL_BYTES, MAX_RESTART_BYTES};
 use super::snapshots::journal_limit;
 use crate::cluster::witness::Extent;
@@ -48,7 +49,7 @@ impl Disk {
         if has_no_space {
             self.save_space(0);
         }
-        self.write(first, replica, 0)?;
+        self.write(first, Syncer::Replica, replica, 0)?;
         let (me, n) = replica.place();
         self.older_bytes = journal_limit(&self.files.env, self.snapshots.bytes) / n as u64
             * (me.index() % n) as u64;

@@ -38,6 +38,10 @@ pub(crate) trait System: Send + Sync {
     fn random(&self) -> u64;
     /// Starts a background thread.
     fn worker(&self) -> Box<dyn Worker>;
+    /// The same for tasks that take as long as a sync.
+    fn sync_worker(&self) -> Box<dyn Worker> {
+        self.worker()
+    }
     /// Ticks the work in a background thread until it is dropped.
     fn repeat(&self, work: Weak<dyn Periodic>);
     /// Pauses the calling background job.

@@ -10,15 +10,18 @@
 //! command of a session, so a command that is sent twice is executed once.
 
 use super::retry::{CommandId, Retry};
+use super::window::MIN_BYTES;
 use super::{Replica, WINDOW};
 use crate::batch::{Record, Records, put_command, speakers, whole};
 use crate::machine::InnerMachine;
-use heardof_node::limits::MAX_ROOM;
 use std::collections::BTreeSet;
 use std::fmt;
 
 /// Applied commands are removed when `records` has doubled and grown by so many bytes.
 const GROWTH: usize = 1 << 20;
+/// The capacity that `records` and `scratch` retain, which change places. A full window doubles and
+/// grows within it.
+pub(super) const ROOM: usize = 2 * MIN_BYTES + 2 * GROWTH;
 
 /// Commands of own clients.
 #[derive(Default)]
@@ -89,6 +92,11 @@ impl Commands {
         self.sent == self.records.len()
     }
 
+    #[inline]
+    pub(super) fn unsent_bytes(&self) -> usize {
+        self.records.len() - self.sent
+    }
+
     /// Whether no command was sent, or all are to be sent again.
     pub(super) fn is_sent_afresh(&self) -> bool {
         self.sent == 0
@@ -129,7 +137,7 @@ impl Commands {
     pub(super) fn clear(&mut self) {
         (self.sent, self.exposed, self.compacted) = (0, 0, 0);
         self.records.clear();
-        self.records.shrink_to(MAX_ROOM);
+        self.records.shrink_to(ROOM);
     }
 
     /// The sessions of all commands that are in memory.
@@ -149,7 +157,7 @@ impl Commands {
     fn retain(&mut self, mut is_kept: impl FnMut(&Record<'_>, bool) -> bool) {
         let mut kept = std::mem::take(&mut self.scratch);
         kept.clear();
-        kept.shrink_to(MAX_ROOM);
+        kept.shrink_to(ROOM);
         let sent = std::mem::take(&mut self.sent);
         let exposed = std::mem::take(&mut self.exposed).max(sent);
         self.open = 0;

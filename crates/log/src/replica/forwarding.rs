@@ -116,6 +116,11 @@ impl Queue {
         self.parts.len()
     }
 
+    #[inline]
+    pub(super) fn bytes(&self) -> usize {
+        self.bytes
+    }
+
     fn push(&mut self, incarnation: u64, records: &[u8], arrival: Arrival) {
         if self.bytes + records.len() <= FORWARDED
             && records.len() <= MOST - ORIGIN_LENGTH

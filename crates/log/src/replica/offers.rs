@@ -18,8 +18,8 @@ use crate::ordering::segment::Marker;
 use heardof_node::meter::BULK;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// A request with so many bytes or batches takes no more commands.
-const MAX_REQUEST_BYTES: usize = (1 << 20) - MOST;
+/// A request with so many batches takes no more commands. They leave without a pause for the
+/// receiver.
 const MAX_REQUEST_BATCHES: usize = 32;
 /// How many questions may wait for a barrier. The others are asked again.
 const MAX_BARRIERS: usize = 256;
@@ -255,7 +255,8 @@ impl<S: InnerMachine> Replica<S> {
             && self.access() != Access::CutOff;
         while (takes_own && !self.commands.are_sent() || !self.forwarded.to_propose.is_empty())
             && self.request().count() < MAX_REQUEST_BATCHES
-            && self.request().map(|batch| batch.bytes().len()).sum::<usize>() < MAX_REQUEST_BYTES
+            && self.request().map(|batch| batch.bytes().len()).sum::<usize>() + MOST
+                < self.window.bytes()
             && self.may_time_offers()
         {
             // The reading may show that this replica was paused.

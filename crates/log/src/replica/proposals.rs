@@ -1,5 +1,7 @@
 //! What this replica proposes while it leads, in up to a window of slots at once.
 
+use super::commands::ROOM;
+use super::window::Facts;
 use super::{MOST, Replica, WINDOW};
 use crate::batch::{Batch, HEADER, ORIGIN_LENGTH, put_origin};
 use crate::injected_bug::{Bug, injected};
@@ -7,12 +9,7 @@ use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
 use heardof_algorithms_log::SlotVoting;
 use heardof_node::Node;
-use heardof_node::limits::MAX_ROOM;
 use std::collections::VecDeque;
-
-/// With so many bytes in open slots nothing more is proposed. More would not be decided sooner:
-/// rounds would take longer than their time-out.
-const MOST_OPEN: usize = 1 << 20;
 
 /// The proposals of this replica in slots that it has not applied.
 #[derive(Default)]
@@ -78,13 +75,14 @@ impl<S: InnerMachine> Replica<S> {
             self.proposals.next = self.leadership.last().from;
             self.proposals.foreign_end = self.proposals.next;
         }
-        while self.has_to_propose() && self.may_propose() && !node.is_gathering() {
+        while self.has_to_propose(now) && self.may_propose() && !node.is_gathering() {
             let slot = self.proposals.next;
             self.proposals.next += 1;
             // Other replicas may have opened it, and have forgotten about this leader.
             if !self.is_decided(slot) && node.status(slot).is_none() && !self.is_void(slot) {
                 self.proposals.number += 1;
                 let batch = self.next_batch(slot);
+                self.window.note_slot(now);
                 self.enter(slot, batch, node, now);
             }
             if self.is_reserved(slot) {
@@ -93,10 +91,30 @@ impl<S: InnerMachine> Replica<S> {
         }
     }
 
+    /// Tells the window the round trip within a majority.
+    pub(crate) fn update_window(&mut self, now: u64, round_trip: u64) {
+        self.window.update(Facts {
+            now,
+            round_trip,
+            log_bytes: self.log_bytes(),
+            open_bytes: self.commands.open_bytes.max(self.proposals.bytes),
+            forwards: self.forwards_to() != self.me,
+        });
+    }
+
+    /// In how many nanoseconds the commands that wait are due for a slot, if there are any.
     #[inline]
-    fn has_to_propose(&self) -> bool {
-        !self.commands.are_sent()
-            || !self.forwarded.to_propose.is_empty()
+    pub(crate) fn pause(&self, now: u64) -> Option<u64> {
+        match self.commands.unsent_bytes() + self.forwarded.to_propose.bytes() {
+            0 => None,
+            MOST.. => Some(0),
+            _ => Some(self.window.pause(self.proposals.open.len(), now)),
+        }
+    }
+
+    #[inline]
+    fn has_to_propose(&self, now: u64) -> bool {
+        self.pause(now) == Some(0)
             || self.fills_slots()
             || self.membership.has_proposal()
             || self.leadership.successor.is_some()
@@ -118,7 +136,7 @@ impl<S: InnerMachine> Replica<S> {
         let slot = self.proposals.next;
         slot < self.applied + WINDOW
             && !self.has_algorithm()
-            && self.proposals.bytes < MOST_OPEN
+            && self.proposals.bytes < self.window.bytes()
             && self.leader_of(slot) == self.me
             && self.may_vote_in(slot)
             && self.voting.may_lead(slot)
@@ -183,7 +201,7 @@ impl<S: InnerMachine> Replica<S> {
     pub(super) fn next_commands(&mut self, turn: u64, time: u64) -> Batch {
         let mut records = std::mem::take(&mut self.commands.scratch);
         records.clear();
-        records.shrink_to(MAX_ROOM);
+        records.shrink_to(ROOM);
         records.resize(HEADER, 0);
         // Clients of a busy leader would leave no room for those of other replicas: in most slots
         // these come first.

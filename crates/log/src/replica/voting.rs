@@ -162,6 +162,11 @@ impl<S: InnerMachine> Replica<S> {
     }
 
     #[inline]
+    pub(crate) fn has_postponed_turn(&self) -> bool {
+        self.voting.applying == Applying::NextTurn
+    }
+
+    #[inline]
     fn apply_postponed(&mut self) {
         if std::mem::take(&mut self.voting.applying) != Applying::AtOnce {
             self.advance();

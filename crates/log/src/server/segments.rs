@@ -31,7 +31,7 @@ use heardof_core::trace::Record;
 use heardof_core::value::digest_bytes;
 use heardof_net::{ClientId, Clients, Extensions, FromClient, NetError, Refused, Remote, Service};
 use heardof_node::meter::Measurements;
-use heardof_node::turn::TurnTimes;
+use heardof_node::turn::{TurnTimes, bounded_sleep};
 use heardof_node::{Alarm, App, Config, InstanceId, Join, Node, Timing, wire};
 use segment_run::{RunError, SegmentRun};
 use std::collections::VecDeque;
@@ -505,6 +505,14 @@ impl<S: InnerMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             pause = pause.min(self.server.timing.election_timeout() / 2);
         }
         patience.min(Duration::from_nanos(pause))
+    }
+
+    fn sleep_for(&self, idle: Duration) -> Duration {
+        let sleep = bounded_sleep(idle.min(self.patience()));
+
+        // The shortest sleep would be a large part of a round trip.
+        let pause = self.server.replica.pause(self.server.now).filter(|pause| *pause > 0);
+        pause.map_or(sleep, |pause| sleep.min(Duration::from_nanos(pause)))
     }
 
     fn extensions(&mut self) -> Extensions {

@@ -1,7 +1,7 @@
 //! The server as the service of a node: what it does in each step of a turn, and with each event of
 //! a connection.
 
-use super::clients::connections::{Connection, WAITING};
+use super::clients::connections::Connection;
 use super::clients::embedded::Sessions;
 use super::{Protocol, Server, catch_up, refusals};
 use crate::batch::Batch;
@@ -44,8 +44,10 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             program.end_turn(times.began, answered_at);
         }
 
-        if self.disk.as_mut().is_some_and(|disk| std::mem::take(&mut disk.has_synced)) {
-            self.stopwatch.meters().syncs.observe(times.sync, 1);
+        let Some(disk) = &mut self.disk else { return };
+        let in_turn = std::mem::take(&mut disk.has_synced).then_some(times.sync);
+        for duration in in_turn.into_iter().chain(disk.overlap.take_duration()) {
+            self.stopwatch.meters().syncs.observe(duration, 1);
         }
     }
 }
@@ -109,6 +111,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         disk.postpone(is_postponed);
         disk.is_closing = self.shutdown.is_draining();
         disk.is_flushing = self.warm_up.needs_write();
+        disk.overlap.note_load(node.live(), self.timing.sync());
         let durable = disk.persist(&mut self.replica, now)?;
         let has_paused = self.digest_committed();
         for (slot, round) in &durable {
@@ -241,11 +244,12 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             return SHORTEST_SLEEP;
         }
         // While too many bytes wait, only a decision makes room for further requests.
-        let has_room = self.replica.waiting() <= WAITING && !self.connections.is_full;
+        let has_room = self.replica.room() > 0 && !self.connections.is_full;
         let is_braking = self.outgoing.brake.is_holding();
         let has_requests =
             has_room && !is_braking && self.embedded.as_ref().is_some_and(Sessions::have_more);
-        if self.outgoing.streams.more || has_requests || self.is_reclaiming {
+        let has_work = self.is_reclaiming || self.replica.has_postponed_turn();
+        if self.outgoing.streams.more || has_requests || has_work {
             return Duration::ZERO;
         }
         if let Some(patience) = self.operations.patience() {
@@ -259,6 +263,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             || is_beginning
             || is_braking
             || self.warm_up.needs_write()
+            || self.disk.as_ref().is_some_and(|disk| disk.overlap.is_running())
         {
             return SHORTEST_SLEEP;
         }

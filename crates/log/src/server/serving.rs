@@ -29,8 +29,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use streams::Streams;
 
-/// How many bytes of the log are sent to a replica that is behind before it asks again.
-const PORTION: usize = 1 << 20;
 /// A replica that is to replace its state retains so many times more of the log, which has to continue
 /// the copy.
 const RETAINED_FOR_COPY: u64 = 16;
@@ -153,7 +151,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let mut out = vec![];
         for (batch, slot) in batches.zip(slot..).take(2 * WINDOW as usize) {
             Message::Decided { slot, batch }.encode(&mut out);
-            if out.len() > PORTION {
+            // The asker waits a round trip for each portion, and has to gain on the log.
+            if out.len() > self.replica.window.bytes() {
                 break;
             }
         }

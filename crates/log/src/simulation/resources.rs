@@ -296,6 +296,40 @@ mod tests {
         assert_eq!(world.hosts[host].view().leader, leader);
     }
 
+    /// The length of a link between regions, and a host with this distance from the leader.
+    fn regions(distance: usize) -> (World, usize, u64) {
+        let distant = Limits { round_trip: 100 * MS, ..Limits::default() };
+        let (world, leader) = adapted(0, |_| [distant; 3]);
+        (world, (leader + distance) % 3, distant.round_trip)
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_long_link_carries_several_megabytes_in_a_round_trip() {
+        for distance in [0, 1] {
+            let (mut world, host, round_trip) = regions(distance);
+            let all = Vec::from_iter((0..600).map(|_| world.propose_padded(host, 50_000)));
+
+            // These are 30 MB.
+            let last = all.last().expect("there are commands");
+            assert!(world.run_until(20 * round_trip, |_| last.is_answered()), "{distance}");
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_steady_load_waits_for_no_free_slot() {
+        let (mut world, leader, round_trip) = regions(0);
+        let mut open = std::collections::VecDeque::new();
+
+        for _ in 0..4 * round_trip / (MS / 2) {
+            open.push_back(world.propose_padded(leader, 10));
+            world.run_for(MS / 2);
+            open.retain(|open| !open.is_answered());
+            assert!(world.now() - open[0].called_at < round_trip + round_trip / 8);
+        }
+    }
+
     #[test]
     fn a_failover_does_not_outrun_a_follower_whose_disk_has_just_become_slow() {
         let (mut world, leader) = adapted(0, |_| [Limits::default(); 3]);

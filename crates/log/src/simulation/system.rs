@@ -25,6 +25,8 @@ pub(super) struct Process {
     pub(super) drift: u64,
     random: Mutex<Random>,
     workers: Mutex<Vec<Tasks>>,
+    /// The tasks that take as long as a sync.
+    syncs: Tasks,
     periodic: Mutex<Vec<Weak<dyn Periodic>>>,
     /// Its typed state counts as large, so a worker executes the commands.
     pub(super) has_large_state: bool,
@@ -40,6 +42,7 @@ impl Process {
             drift: 0,
             random: Random::new(seed).into(),
             workers: Mutex::default(),
+            syncs: Tasks::default(),
             periodic: Mutex::default(),
             has_large_state: false,
         }
@@ -58,6 +61,14 @@ impl Process {
         let mut workers = lock(&self.workers);
         workers.retain(|tasks| Arc::strong_count(tasks) > 1 || !lock(tasks).is_empty());
         workers.iter().any(|tasks| !lock(tasks).is_empty())
+    }
+
+    pub(super) fn is_syncing(&self) -> bool {
+        !lock(&self.syncs).is_empty()
+    }
+
+    pub(super) fn end_sync(&self) {
+        self.sync_worker().drain();
     }
 
     /// Runs the next task of some worker.
@@ -85,6 +96,7 @@ impl Process {
 
     /// Drops all tasks. They hold references to this process.
     pub(super) fn kill(&self) {
+        lock(&self.workers).push(self.syncs.clone());
         while let Some(tasks) = { lock(&self.workers).pop() } {
             let dropped = std::mem::take(&mut *lock(&tasks));
             drop(dropped);
@@ -117,6 +129,10 @@ impl System for Process {
         let tasks = Tasks::default();
         lock(&self.workers).push(tasks.clone());
         Box::new(Thread { tasks, is_late: AtomicBool::new(false) })
+    }
+
+    fn sync_worker(&self) -> Box<dyn Worker> {
+        Box::new(Thread { tasks: self.syncs.clone(), is_late: AtomicBool::new(false) })
     }
 
     fn repeat(&self, work: Weak<dyn Periodic>) {

@@ -95,6 +95,8 @@ pub(super) struct Host {
     is_terminated: bool,
     /// When its next background task runs.
     task_at: u64,
+    /// When the sync on its worker ends.
+    sync_at: Option<u64>,
     pub(super) clients: Clients,
     /// What its replicas have written, without the files that background tasks prepare.
     pub(super) written_bytes: u64,
@@ -209,6 +211,7 @@ impl World {
             running: None,
             is_terminated: false,
             task_at: u64::MAX,
+            sync_at: None,
             clients: Clients::new(host, Access::Stopped),
             written_bytes: 0,
             error: None,
@@ -409,6 +412,10 @@ impl World {
 
     fn remove_process(&mut self, host: usize) {
         self.withdraw_consent();
+        if self.hosts[host].sync_at.take().is_some() {
+            self.count("ends of a process during a sync on its worker");
+        }
+
         let Host { machine, volume, running, clients, task_at, .. } = &mut self.hosts[host];
         lock(volume).detach();
         if let Some((replica, process)) = running.take() {
@@ -453,12 +460,20 @@ impl World {
         self.judge_time(host);
 
         let now = self.now();
-        let Host { machine, volume, running, clients, task_at, .. } = &mut self.hosts[host];
+        let Host { machine, volume, running, clients, task_at, sync_at, .. } =
+            &mut self.hosts[host];
         clients.collect(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut());
         if *task_at == u64::MAX && running.as_ref().is_some_and(|(_, process)| process.has_tasks())
         {
             *task_at = now + machine.task_time.get() + self.random.below(self.task_delay);
         }
+
+        if !running.as_ref().is_some_and(|(_, process)| process.is_syncing()) {
+            *sync_at = None;
+        } else if sync_at.is_none() {
+            *sync_at = Some(machine.sync_ends_at(now) + self.random.below(machine.sync_time.get()));
+        }
+
         if lock(volume).has_died {
             self.oracle.borrow_mut().count("crashes within a disk operation");
             let crash = self.random.pick(&[Crash::Process, Crash::Power, Crash::Power]);
@@ -481,6 +496,7 @@ impl World {
             Clients(usize),
             Replica(usize),
             Task(usize),
+            Sync(usize),
         }
         let end = self.now() + duration;
         while !is_done(self) {
@@ -496,6 +512,7 @@ impl World {
                     [
                         (replica.max(paused_until), Due::Replica(k)),
                         (host.task_at.max(paused_until), Due::Task(k)),
+                        (host.sync_at.map_or(u64::MAX, |at| at.max(paused_until)), Due::Sync(k)),
                         (load.map_or(u64::MAX, |_| host.clients.next_at()), Due::Clients(k)),
                     ]
                 });
@@ -526,6 +543,13 @@ impl World {
                     if self.hosts[host].running.iter().any(|(_, it)| it.has_large_state) {
                         self.wake(host);
                     }
+                    self.after_work(host, Poll::Pending);
+                }
+                Due::Sync(host) => {
+                    self.enter(host);
+                    self.count("syncs on a worker");
+                    self.hosts[host].running.iter().for_each(|(_, process)| process.end_sync());
+                    self.wake(host);
                     self.after_work(host, Poll::Pending);
                 }
             }

@@ -20,10 +20,9 @@ const ANSWERS: usize = 512 * 1024;
 const AT_ONCE: (usize, usize) = (2, 4096);
 /// How long an answer is assumed to be before there was one.
 const UNKNOWN: usize = 32 * 1024;
-/// With so many bytes of commands waiting, no client is read from until half of them have gone.
-/// That is enough for the log to be busy; more would only wait longer.
-pub(crate) const WAITING: usize = 1 << 20;
-/// The same for reads, which wait for a majority outside of the log.
+/// When the replica has no [room](Replica::room), no client is read from until it has so many bytes.
+const RESUMING_ROOM: usize = 512 * 1024;
+/// With so many bytes of reads waiting, no client is read from until half of them have gone.
 pub(crate) const WAITING_READS: usize = 16 << 20;
 
 /// What is at the other end of a connection.
@@ -116,7 +115,7 @@ pub(crate) struct Connections<C> {
     pub(crate) sessions: SessionPool,
     /// Clients that are [held](Flow::is_held).
     pub(crate) held: Vec<ClientId>,
-    /// More than [`WAITING`] bytes waited, and half of them still do.
+    /// Too many bytes of commands or reads have waited, and no client is read from yet.
     pub(crate) is_full: bool,
     pub(crate) input: InputTotal,
     pub(crate) denials: DenialReports,
@@ -197,7 +196,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// answered. The one that was served longest ago goes first: a few may fill all there is.
     pub(crate) fn listen_again(&mut self, clients: &mut impl Network) {
         let has_reads = self.connections.is_full && self.replica.reads.bytes() > WAITING_READS / 2;
-        if self.replica.waiting() > WAITING / 2 || has_reads {
+        if self.replica.room() < RESUMING_ROOM || has_reads {
             return;
         }
         let Connections { all, held, is_full, .. } = &mut self.connections;

@@ -10,12 +10,11 @@
 
 use super::connections::Flow;
 use super::handle::{Calls, Handle, ServerState};
-use crate::events::Event;
 use crate::machine::InnerMachine;
 use crate::platform::network::Network;
 use crate::replica::Answered;
 use crate::server::{Protocol, Requests, Server};
-use heardof_net::ClientId;
+use heardof_net::{ClientId, Waker};
 use std::time::Duration;
 
 /// A session of the program in the log.
@@ -64,16 +63,9 @@ impl Sessions {
 
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// Gives the program its sessions, before the first client has one.
-    pub(crate) fn begin_embedded(&mut self, clients: &mut impl Network) {
-        if self.embedded.is_some() {
-            return;
-        }
+    pub(crate) fn begin_embedded(&mut self, waker: Waker, clients: &mut impl Network) {
         let Some(program) = self.protocol.embedded() else { return };
-        match clients.waker() {
-            Ok(waker) => program.begin(waker),
-            // The next turn tries again.
-            Err(error) => return self.events.emit(&Event::warn("no_waker").with("why", error)),
-        }
+        program.begin(waker);
         self.embedded = Some(Sessions([(); 2].map(|()| {
             let client = clients.reserve();
             Session {

@@ -1,6 +1,6 @@
 //! What the protocol of a client may ask of the replica.
 
-use super::connections::{Connections, Flow, WAITING};
+use super::connections::{Connections, Flow};
 use super::waiting::Waiting;
 use crate::batch::MAX_COMMAND;
 use crate::disk::Disk;
@@ -95,10 +95,7 @@ impl<S: InnerMachine> ReplicaHandle for Handle<'_, S> {
     }
     #[inline]
     fn room(&self) -> usize {
-        if self.state.is_full
-            || self.replica.waiting() > WAITING
-            || self.brake.holds(self.flow.session)
-        {
+        if self.state.is_full || self.replica.room() == 0 || self.brake.holds(self.flow.session) {
             0
         } else {
             self.flow.most().saturating_sub(self.flow.open)
