@@ -431,11 +431,14 @@ impl Disk {
             commits || may_end || self.is_closing || self.is_flushing || replica.has_failed();
 
         // Whatever else is stored is durable at the end of its turn.
-        let may_overlap = is_continuous && !needs_all && !journal.has_more_than_slots(replica);
+        let may_overlap = self.overlap.is_in_question()
+            && is_continuous
+            && !needs_all
+            && !journal.has_more_than_slots(replica);
         if may_overlap && self.overlap.is_busy(now) {
             return Ok(vec![]);
         }
-        let mut resumed = self.end_overlap(replica)?;
+        let ended = self.overlap.end()?;
 
         let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
         let write = match self.stuck.take() {
@@ -450,11 +453,15 @@ impl Disk {
             None => journal.write(replica),
         };
         let syncer = write.as_ref().filter(|_| may_overlap).map_or(Syncer::Replica, |write| {
-            self.overlap.place(&self.files.env, write, !resumed.is_empty())
+            self.overlap.place(&self.files.env, write, ended.is_some())
         });
-        let written = write.map_or(Ok(vec![]), |write| self.write(write, syncer, replica, now))?;
-        let has_votes = !written.is_empty() || self.overlap.is_running();
-        resumed.extend(written);
+        // Reservations only grow, so the earlier write is reported first.
+        let earlier = ended.map(|write| write.done(replica));
+        let mut resumed = write.map_or(Ok(vec![]), |it| self.write(it, syncer, replica, now))?;
+        let has_votes = !resumed.is_empty() || self.overlap.is_running();
+        if let Some(earlier) = earlier {
+            resumed.splice(..0, earlier);
+        }
         if commits
             && self.stuck.is_none()
             && self
@@ -550,12 +557,6 @@ impl Disk {
         }
     }
 
-    /// Waits for the sync on the worker, if there is one.
-    #[inline]
-    fn end_overlap<S: InnerMachine>(&mut self, replica: &mut Replica<S>) -> io::Result<Resumed> {
-        Ok(self.overlap.end()?.map_or(vec![], |write| write.done(replica)))
-    }
-
     /// Names the current journal after its first write, and then records that it exists. No message
     /// depends on it before that.
     #[inline]
@@ -591,7 +592,7 @@ impl Disk {
         }
 
         // Only the last journal may end in a torn write.
-        let mut resumed = self.end_overlap(replica)?;
+        let mut resumed = self.overlap.end()?.map_or(vec![], |write| write.done(replica));
         let (mut old, old_file) =
             self.current.replace((journal, file)).expect("there was a journal");
         self.publish()?;

@@ -55,10 +55,17 @@ impl Overlap {
         self.waker = Some(waker);
     }
 
-    /// So many slots are undecided, and the last sync in a turn has taken so many nanoseconds.
+    /// So many slots are undecided, and a turn or its sync takes so many nanoseconds. After a sync
+    /// on the worker, a vote would wait for a slow turn.
     #[inline]
-    pub(crate) fn note_load(&mut self, open_slots: usize, sync: u64) {
-        self.open_slots = if sync < MAX_TIME { open_slots } else { 0 };
+    pub(crate) fn note_load(&mut self, open_slots: usize, turn: u64) {
+        self.open_slots = if turn < MAX_TIME { open_slots } else { 0 };
+    }
+
+    /// Whether the worker has a write, or may get the next one.
+    #[inline]
+    pub(super) fn is_in_question(&self) -> bool {
+        self.open_slots > 1 || self.is_running()
     }
 
     /// Where a write is best synced. `is_delaying`: a sync in this turn would delay the instances of

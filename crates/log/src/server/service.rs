@@ -111,7 +111,7 @@ impl<S: InnerMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         disk.postpone(is_postponed);
         disk.is_closing = self.shutdown.is_draining();
         disk.is_flushing = self.warm_up.needs_write();
-        disk.overlap.note_load(node.live(), self.timing.sync());
+        disk.overlap.note_load(node.live(), self.timing.sync().max(self.timing.reading().stall));
         let durable = disk.persist(&mut self.replica, now)?;
         let has_paused = self.digest_committed();
         for (slot, round) in &durable {

@@ -547,7 +547,6 @@ impl World {
                 }
                 Due::Sync(host) => {
                     self.enter(host);
-                    self.count("syncs on a worker");
                     self.hosts[host].running.iter().for_each(|(_, process)| process.end_sync());
                     self.wake(host);
                     self.after_work(host, Poll::Pending);
