@@ -98,6 +98,20 @@ impl Counterexample {
         self.rounds.push(labels);
     }
 
+    /// Appends the first rounds of `run`, which begins where this one ends. `None` if a function of
+    /// `machine` is stuck in it.
+    pub(crate) fn append(&mut self, machine: &dyn Machine, run: &Run, rounds: usize) -> Option<()> {
+        for (acts, [before, after]) in run.acts.iter().zip(run.states.array_windows()).take(rounds)
+        {
+            let active =
+                round::Round::after(machine, before).ok()?.active(&before.byzantine).ok()?;
+            let tossed = Pid::all(acts.len()).filter(|p| acts[p.index()].coin).collect();
+            let labels = Labels { good: false, tossed };
+            self.push(Round { acts: acts.clone(), labels, active, after: after.now.clone() });
+        }
+        Some(())
+    }
+
     /// Keeps the first `rounds` rounds.
     pub(crate) fn truncate(&mut self, rounds: usize) {
         self.path.states.truncate(rounds + 1);
@@ -248,7 +262,7 @@ pub(crate) struct Concrete {
 const SEARCH_LIMIT: usize = 200_000;
 
 /// What a process needs from outside to panic.
-#[derive(Default)]
+#[derive(Clone, PartialEq, Debug, Default)]
 pub(crate) struct PanicCauses {
     pub(crate) forged: Vec<(Pid, Datum)>,
     pub(crate) request: Option<Datum>,

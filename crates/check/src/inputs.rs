@@ -4,6 +4,7 @@
 
 use crate::error::CheckError;
 use crate::limits::{self, MAX_CONFIGURATIONS, MAX_VALUES, multisets, too_many};
+use crate::random::Random;
 use crate::roles::Groups;
 use heardof_core::datum::Bounds;
 use heardof_core::{Datum, Sort};
@@ -101,6 +102,34 @@ pub(crate) fn within_limit(count: u128, n: usize) -> Result<usize, CheckError> {
             MAX_CONFIGURATIONS,
         )
     })
+}
+
+/// Random inputs for `n` processes: independent ones, equal ones, or two values that split the processes
+/// at a quorum.
+pub(crate) fn drawn(
+    values: &[Datum],
+    n: usize,
+    byzantine: u64,
+    quorums: &[usize],
+    random: &mut Random,
+) -> Vec<Datum> {
+    let size = match random.below(6) {
+        0 | 1 => None,
+        2 => Some(n),
+        3 => Some(random.below(n + 1)),
+        _ => Some(*random.pick(quorums)),
+    };
+    let side = size.map(|size| random.subset((1 << n) - 1, size));
+    let first = random.below(values.len());
+    let second = (first + 1 + random.below((values.len() - 1).max(1))) % values.len();
+    let index = |p: usize| match side {
+        // As in the exhaustive search, the first value stands for the input of a Byzantine process.
+        _ if byzantine >> p & 1 == 1 => 0,
+        Some(side) if side >> p & 1 == 1 => first,
+        Some(_) => second,
+        None => random.below(values.len()),
+    };
+    (0..n).map(index).map(|k| values[k].clone()).collect()
 }
 
 #[cfg(test)]

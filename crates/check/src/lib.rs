@@ -3,8 +3,7 @@
 //!
 //! * [`run`]: `check`, all sizes, parameters and initial configurations; [`options`]: what to
 //!   check, and what is refused
-//! * [`search()`]: a check that chooses its own bounds; `walk`: its random walks; `work`: its
-//!   budget
+//! * [`search()`]: a check that chooses its own bounds; `work`: its budget
 //! * [`run::onward`]: a search that starts in a given state
 //! * [`requirement`]: the result for each marked function; [`scope`]: the bounds of that result;
 //!   [`limits`]: time, memory and the size of enumerations
@@ -17,7 +16,8 @@
 //! * [`fault`]: what may be heard instead of what was sent
 //! * `explore`, `live`: everything reachable; leads-to under good phases
 //! * `diagram`: the same safety on sets of states, where that is faster
-//! * `walk`, `guided`: samples of runs beyond the exhaustive bounds
+//! * `guided`: samples of runs beyond the exhaustive bounds
+//! * `survey`: the steps of single processes, for the test suites of `conform`
 //! * [`sift()`]: which of many invariants reachable states violate
 //! * [`counterexample`]: runs that a person can follow and a machine can replay
 //! * [`mutants`]: mutations of an algorithm, and the matrix of what kills them
@@ -58,6 +58,7 @@ mod partial;
 mod phase_order;
 mod predicate;
 mod quorums;
+mod random;
 mod remainders;
 pub mod requirement;
 mod roles;
@@ -65,11 +66,11 @@ pub mod run;
 pub mod scope;
 pub mod sift;
 mod step;
+mod survey;
 mod symmetry;
 mod text;
 mod violation;
 mod waiting;
-mod walk;
 mod work;
 
 pub use counterexample::{Counterexample, ReplayError};

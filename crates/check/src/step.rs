@@ -367,10 +367,19 @@ impl<'m> Stepper<'m> {
     /// The row in which runs from these inputs start, and the first local states. With an origin,
     /// the inputs are not read.
     pub(crate) fn start(&mut self, inputs: &[Datum]) -> Result<(Vec<u32>, Vec<u32>), Stuck> {
+        self.start_from(inputs, self.set.origin)
+    }
+
+    /// The same with this origin.
+    pub(crate) fn start_from(
+        &mut self,
+        inputs: &[Datum],
+        origin: Option<&SystemData>,
+    ) -> Result<(Vec<u32>, Vec<u32>), Stuck> {
         let (n, facts) = (self.set.n, self.set.facts);
         let (mut row, mut firsts) = (vec![0; self.width()], vec![]);
         for p in 0..n {
-            let (first, now) = match self.set.origin {
+            let (first, now) = match origin {
                 Some(state) => (
                     self.locals.number(state.first[p].clone()),
                     self.locals.number(state.now[p].clone()),
@@ -380,15 +389,15 @@ impl<'m> Stepper<'m> {
             firsts.push(first);
             row[p] = self.proc(first, now);
         }
-        let round = self.set.origin.map_or(0, |state| state.round);
+        let round = origin.map_or(0, |state| state.round);
         row[n] = if facts.uses_round { round } else { round % (self.rounds * self.period) } as u32;
         if facts.uses_kernel {
-            row[n + 1] = self.set.origin.map_or((1 << n) - 1, |state| {
+            row[n + 1] = origin.map_or((1 << n) - 1, |state| {
                 state.kernel.iter().fold(0, |mask, p| mask | 1 << p.index())
             });
         }
         if let Some(clients) = &mut self.clients {
-            row[n + 2] = clients.start(&self.set)?;
+            row[n + 2] = clients.start(&Setting { origin, ..self.set })?;
         }
         Ok((row, firsts))
     }

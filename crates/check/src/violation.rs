@@ -3,9 +3,9 @@
 //! Example: a run in which two processes decide differently is a [`Violation`] of the
 //! [`ViolationKind::Property`] `agreement`.
 
-use crate::counterexample::Counterexample;
-use heardof_core::Datum;
-use heardof_core::Pid;
+use crate::counterexample::{Counterexample, PanicCauses};
+use heardof_core::machine::Stuck;
+use heardof_core::{Datum, Pid};
 use std::fmt;
 
 /// A violation with a run that shows it.
@@ -49,6 +49,17 @@ pub enum ViolationKind {
     Stuck,
     /// Nothing satisfies the assumptions, so there is no run to show.
     Vacuous,
+}
+
+/// What a sampled run violates.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) enum Breach {
+    /// This function of the specification, in the last state or the last step.
+    Claim(usize),
+    /// The same, because it panics.
+    Undefined(usize, Stuck),
+    /// The process panics in the next round.
+    Panic(Pid, Stuck, PanicCauses),
 }
 
 impl Violation {

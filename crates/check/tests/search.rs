@@ -102,15 +102,8 @@ fn a_walk_finds_what_is_too_large_to_enumerate_and_shrinks_it() {
     let one = searched(&machine, &with(9), 4_000);
     assert_eq!((found(&one), one.origin), (vec![("never", 9, 2)], Origin::Walk));
     let run = &one.assessment.report.violations[0].run;
-    assert_eq!(
-        run.states_before(1)
-            .iter()
-            .zip(run.states_before(0))
-            .filter(|(after, before)| after != before)
-            .count(),
-        1,
-        "the others idle"
-    );
+    let with_losses = run.path.acts.iter().flatten().filter(|act| act.heard.len() < 9);
+    assert_eq!(with_losses.count(), 2, "one process misses messages, in both rounds");
     assert!(one.assessment.scope.is_empty());
 }
 
@@ -149,6 +142,33 @@ fn guided_samples_refute_designs_with_handlers_in_short_runs() {
         let searched = searched(&machine, &Options::default(), 20_000);
         let [(_, size, rounds)] = found(&searched)[..] else { panic!("{name}: {searched:?}") };
         assert!(size == n && rounds <= 25, "{name}: n = {size}, {rounds} rounds");
+    }
+}
+
+/// The leader counts an acknowledgement of an earlier term, with five processes.
+#[test]
+#[ignore = "slow"]
+fn samples_find_an_old_acknowledgement() {
+    let machine = Interpreted::new(read("../handlers/raft_old_ack_bug"));
+    let searched = searched(&machine, &with(5), 20_000);
+    assert_eq!(found(&searched).first().map(|found| found.0), Some("committed_entries_agree"));
+}
+
+/// No level gets to round 300, and few random rounds satisfy these predicates.
+#[test]
+#[ignore = "slow"]
+fn samples_keep_to_narrow_predicates() {
+    for predicate in [
+        "ho.uniform() && ho.min_len() == 2",
+        "ho.forall(|p| ho.of(p).len() == 2 && !ho.of(p).contains(&p))",
+        "ho.forall_pairs(|p, q| ho.of(p).iter().any(|r| ho.of(q).contains(r)))",
+    ] {
+        let safety =
+            format!("#[safety] pub fn narrow(ho: &HeardOf<Self>) -> bool {{ {predicate} }}");
+        let update = "p.k += 1 + mailbox.len(); p.done = ctx.round() == 299 && mailbox.len() == 2;";
+        let machine = Sketch { update, specs: &[NEVER, &safety], ..COUNTER }.machine();
+        let searched = searched(&machine, &with(3), 3_000);
+        assert_eq!((found(&searched), searched.origin), (vec![("never", 3, 300)], Origin::Walk));
     }
 }
 

@@ -483,7 +483,7 @@ mod tests {
     use super::*;
     use crate::explore::Reach;
     use crate::limits::Signals;
-    use crate::walk::Random;
+    use crate::random::Random;
     use std::collections::BTreeSet;
 
     type Rows = BTreeSet<Vec<u32>>;

@@ -2,8 +2,8 @@
 //!
 //! The kind of a state is how its processes relate, pair by pair, in some of their fields. No choice
 //! of fields suits all algorithms, so an archive has several shelves with different ones. Some hold
-//! only states without messages in flight, of which there are far fewer kinds. One more shelf has
-//! the [tallies](super::tallies).
+//! only states without messages in flight, of which there are far fewer kinds. Further shelves have
+//! the [tallies](super::tallies). A kind gets runs in inverse proportion to how often runs arrive at it.
 //!
 //! Example: "two logs are equal, and a third is longer but does not extend them" is one kind.
 //!
@@ -15,10 +15,10 @@ use super::local::Local;
 use super::point::Point;
 use super::quantities::Layout;
 use super::system::System;
-use super::tallies::Tallies;
+use super::tallies::{FAMILIES, Tallies};
 use crate::footprint::Fields;
 use crate::hash::FastMap;
-use crate::walk::Random;
+use crate::random::Random;
 use crate::work::Meter;
 use heardof_core::Datum;
 use heardof_core::ir::SpecKind;
@@ -32,10 +32,20 @@ const MAX_KINDS: usize = 1 << 13;
 /// A run continues from the rarest of so many kinds: of one shelf, of all, or of the tallies.
 const CANDIDATES_OF_ONE: usize = 32;
 const CANDIDATES_OF_ALL: usize = 256;
-const CANDIDATE_TALLIES: [usize; 3] = [256, 512, 1024];
+const CANDIDATE_TALLIES: [usize; 3] = [128, 256, 512];
 
-/// So many states of a kind count as much as one run that continues from it.
-const VISITS_PER_USE: u64 = 4;
+/// So many of eight runs continue from a tally: with up to three processes, and with more. Then the
+/// relations have too many kinds.
+const TALLY_EIGHTHS: (usize, usize) = (3, 6);
+
+/// The family of such a tally. Those of single peers show a broken invariant first.
+const FAMILY_CHANCES: [usize; 4] = [0, 1, 1, 2];
+
+/// A new kind counts as if so many runs had continued from it.
+const FIRST_USES: u64 = 4;
+
+/// One of so many states of a kind becomes its recent one.
+const VISITS_PER_RECENT: u64 = 4;
 
 /// A run with this weight counts as twice as common as an empty one.
 const HEAVY: u64 = 64;
@@ -58,7 +68,12 @@ const WORK_PER_SELECTION: u64 = 5_000;
 pub(super) struct Archive {
     shelves: Vec<(Feature, Shelf)>,
     tallies: Tallies,
-    tally_shelf: Shelf,
+    tally_shelves: [Shelf; FAMILIES],
+    tally_eighths: usize,
+    /// The points so far.
+    points: u64,
+    /// The next point continues one of the archive.
+    is_resumed: bool,
     rounds: usize,
 }
 
@@ -85,15 +100,19 @@ struct Cell {
     weight: usize,
     /// It varies in what the kind ignores, such as earlier restarts.
     recent: Rc<Point>,
-    /// How many states had this kind.
+    /// How many further states had this kind.
     visits: u64,
     /// How many runs have continued from it.
     uses: u64,
+    /// How often a run has arrived at it.
+    arrivals: u64,
+    /// The number of the last point that had this tally.
+    last_point: u64,
 }
 
 impl Archive {
     pub(super) fn new(system: &System<'_>, random: &mut Random) -> Archive {
-        let all = &system.setup.machine.algorithm().fields;
+        let all = &system.setting.machine.algorithm().fields;
         let own = Vec::from_iter((0..all.len()).filter(|k| !is_hidden(all[*k].name)));
         let mut claimed = own.clone();
         claimed.retain(|k| is_claimed(system, all[*k].name));
@@ -119,21 +138,33 @@ impl Archive {
         });
 
         let others =
-            own.iter().filter(|k| !claimed.contains(k) && !System::is_outbox(system.setup, **k));
+            own.iter().filter(|k| !claimed.contains(k) && !System::is_outbox(system.setting, **k));
         let layout = Layout::new(claimed.iter().chain(others).map(|k| (*k, &all[*k].sort)));
         let extension = system.locals.extension.as_ref();
         Archive {
             shelves: main.into_iter().chain(small).map(|it| (it, Shelf::default())).collect(),
             tallies: Tallies::new(layout, extension.is_some_and(|it| it.has_late_messages())),
-            tally_shelf: Shelf::default(),
+            tally_shelves: Default::default(),
+            tally_eighths: if system.setting.n <= 3 { TALLY_EIGHTHS.0 } else { TALLY_EIGHTHS.1 },
+            points: 0,
+            is_resumed: false,
             rounds: system.rounds(),
         }
     }
 
     pub(super) fn add(&mut self, point: &Rc<Point>, is_settled: bool, meter: &Meter) {
         let place = point.depth % self.rounds;
-        for tally in self.tallies.of(point, meter) {
-            self.tally_shelf.visit(tally.and(place), point);
+        self.points += 1;
+        let is_resumed = std::mem::take(&mut self.is_resumed);
+        for (shelf, tallies) in self.tally_shelves.iter_mut().zip(self.tallies.of(point, meter)) {
+            for tally in tallies {
+                let Some(cell) = shelf.visit(tally.and(place), point) else { continue };
+
+                // A broken invariant lasts. That the runs from it inherit it does not make it common.
+                let is_inherited = is_resumed || cell.last_point + 1 >= self.points;
+                cell.arrivals += u64::from(!is_inherited && cell.visits > 0);
+                cell.last_point = self.points;
+            }
         }
 
         let fields = |(feature, _): &(Feature, Shelf)| match *feature {
@@ -150,11 +181,11 @@ impl Archive {
             match *feature {
                 Feature::SettledRelations(_) if !is_settled => {}
                 Feature::Relations(fields) | Feature::SettledRelations(fields) => {
-                    shelf.visit(relations.kind(fields).and(place), point);
+                    shelf.arrive(relations.kind(fields).and(place), point);
                 }
                 Feature::Effect => {
                     let effects = point.edge.iter().flat_map(|edge| &edge.effects);
-                    effects.for_each(|effect| shelf.visit(*effect, point));
+                    effects.for_each(|effect| shelf.arrive(*effect, point));
                 }
             }
         }
@@ -163,8 +194,12 @@ impl Archive {
     /// A point to continue from, unless there is none yet.
     pub(super) fn rare(&mut self, meter: &Meter, random: &mut Random) -> Option<Rc<Point>> {
         meter.spend(WORK_PER_SELECTION);
-        let cell = if random.one_in(2) && !self.tally_shelf.cells.is_empty() {
-            self.tally_shelf.rare(*random.pick(&CANDIDATE_TALLIES), random)
+        self.is_resumed = true;
+        let family = *random.pick(&FAMILY_CHANCES);
+        let cell = if random.below(8) < self.tally_eighths
+            && !self.tally_shelves[family].cells.is_empty()
+        {
+            self.tally_shelves[family].rare(*random.pick(&CANDIDATE_TALLIES), random)
         } else if random.one_in(8) {
             self.shelves[random.below(MAIN_SHELVES)].1.rare(CANDIDATES_OF_ONE, random)
         } else {
@@ -182,34 +217,45 @@ impl Archive {
             let count = self.shelves[shelf].1.cells.len();
             (count > 0).then(|| (shelf, random.below(count)))
         });
-        let (shelf, number) = candidates.min_by_key(|(shelf, number)| {
-            let cells = &self.shelves[*shelf].1.cells;
-            cells[*number].commonness() * cells.len().isqrt() as u64
-        })?;
+        let roots =
+            Vec::from_iter(self.shelves.iter().map(|(_, it)| it.cells.len().isqrt() as u64));
+        let commonness = |(shelf, number): &(usize, usize)| {
+            self.shelves[*shelf].1.cells[*number].commonness().saturating_mul(roots[*shelf])
+        };
+        let (shelf, number) = candidates.min_by_key(commonness)?;
         Some(&mut self.shelves[shelf].1.cells[number])
     }
 }
 
 impl Shelf {
-    fn visit(&mut self, kind: Digest, point: &Rc<Point>) {
+    /// The cell of this kind, which may keep `point`; `None` if the shelf is full.
+    fn visit(&mut self, kind: Digest, point: &Rc<Point>) -> Option<&mut Cell> {
         let Some(number) = self.numbers.get(&kind) else {
-            if self.cells.len() < MAX_KINDS {
-                self.numbers.insert(kind, self.cells.len());
-                self.cells.push(Cell::new(point));
+            if self.cells.len() == MAX_KINDS {
+                return None;
             }
-            return;
+            self.numbers.insert(kind, self.cells.len());
+            self.cells.push(Cell::new(point));
+            return self.cells.last_mut();
         };
 
         let cell = &mut self.cells[*number];
+        cell.visits += 1;
         if point.weight < cell.weight {
             cell.lightest = point.clone();
             cell.weight = point.weight;
-            return;
-        }
-
-        cell.visits += 1;
-        if cell.visits.is_multiple_of(VISITS_PER_USE) && point.weight <= cell.weight + SLACK {
+        } else if cell.visits.is_multiple_of(VISITS_PER_RECENT)
+            && point.weight <= cell.weight + SLACK
+        {
             cell.recent = point.clone();
+        }
+        Some(cell)
+    }
+
+    /// The same for a kind that changes with nearly every step, so that each visit is an arrival.
+    fn arrive(&mut self, kind: Digest, point: &Rc<Point>) {
+        if let Some(cell) = self.visit(kind, point) {
+            cell.arrivals += 1;
         }
     }
 
@@ -225,12 +271,20 @@ impl Shelf {
 impl Cell {
     fn new(point: &Rc<Point>) -> Cell {
         let weight = point.weight;
-        Cell { lightest: point.clone(), weight, recent: point.clone(), visits: 0, uses: 0 }
+        Cell {
+            lightest: point.clone(),
+            weight,
+            recent: point.clone(),
+            visits: 0,
+            uses: 0,
+            arrivals: 0,
+            last_point: 0,
+        }
     }
 
     /// Heavy runs count as more common, because their rounds cost more and are rarely cached.
     fn commonness(&self) -> u64 {
-        (1 + self.uses + self.visits / VISITS_PER_USE) * (self.weight as u64 + HEAVY)
+        ((FIRST_USES + self.uses) * (self.weight as u64 + HEAVY)).saturating_mul(1 + self.arrivals)
     }
 }
 
@@ -284,7 +338,7 @@ pub(super) fn kind_with_sizes(point: &Point, meter: &Meter) -> Digest {
 
 /// Whether a property mentions a field of this name.
 fn is_claimed(system: &System<'_>, field: &str) -> bool {
-    let Ok(typed) = system.setup.machine.typed_program() else { return false };
+    let Ok(typed) = system.setting.machine.typed_program() else { return false };
     let properties = typed.specs.iter().filter(|spec| spec.kind == SpecKind::Property);
     let reads = |e: &Expr| matches!(&e.node, Node::Field(_, member) if member.name == field);
     typed.reachable(properties.map(|spec| &spec.function)).iter().any(|body| body.any(&reads))

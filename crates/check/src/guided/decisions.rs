@@ -1,196 +1,171 @@
-//! Runs of handlers with few, long-lasting decisions, those with the fewest first.
+//! Runs of handlers that consist of long-lasting decisions. Random rates waste most rounds on states
+//! in which nothing happens, or in which too much happens for any progress.
 //!
 //! A decision is one event that has an effect, and a partition that lasts until the processes are
-//! quiet. The event is a request, a restart, or the arrival of a message that was kept back.
+//! quiet. The event is a request, a restart, or the arrival of a message that was kept back. Some
+//! decisions also cut off what follows from the event, after a few rounds.
 //!
 //! Example: a stale read takes six: an election, a read, an election without the old leader, two
 //! reads there, and the echo of the first heartbeat.
 
-use super::archive::kind_with_sizes;
-use super::digest::Digest;
+use super::End;
+use super::network::Network;
 use super::point::Point;
-use super::rates::{Event, Events, Rates};
-use super::system::{Step, System, Violated};
-use super::{first_with_effect, late_step, prompted_step, random_step};
-use crate::hash::FastMap;
-use crate::walk::Random;
-use crate::work::Meter;
+use super::prompts::Prompter;
+use super::proposal::random_step;
+use super::rates::{Events, Rates};
+use super::system::{Step, System};
+use crate::random::Random;
 use heardof_core::Pid;
 use std::rc::Rc;
 
-/// The most rounds after an event.
+/// The most rounds of a decision.
 const MAX_ROUNDS: usize = 8;
 
-/// The most kinds of states. Each keeps a run.
-const MAX_KINDS: usize = 1 << 15;
-
-/// A run continues from the least used of so many states.
-const CANDIDATES: usize = 8;
-
-/// A level is exhausted once so many runs have continued from each of its states, on average.
-const USES: usize = 40;
-
-/// Runs continue from so many levels at a time.
-const OPEN_LEVELS: usize = 5;
-
-/// A run ends with so many decisions that lead to a known kind of state.
-const KNOWN_KINDS: usize = 2;
-
-/// The old messages that are tried in each quiet state. One alone often completes a violation.
-const OLD_MESSAGE_PROBES: usize = 2;
-
-/// After one of so many requests, the same process gets another one in the same partition.
+/// After one of so many events, the same process gets a request in the same partition. One of so
+/// many of these requests is of any kind, and the others are of the last one.
 const REPEAT: usize = 2;
+const OTHER_KIND: usize = 3;
 
-/// After one of so many events, all messages are lost from one of the first rounds on.
-const CUT: usize = 3;
-const CUT_ROUNDS: usize = 4;
+/// One of so many other events keeps the partition too.
+const SAME_PARTITION: usize = 4;
 
-/// The quiet states, by the fewest decisions that have led to their kind.
-#[derive(Default)]
-pub(super) struct Decisions {
-    /// For each kind, its level and its place there.
-    fewest: FastMap<Digest, (usize, usize)>,
-    levels: Vec<Level>,
+/// The network is cut before one of so many rounds: if the process of the event sends for the first
+/// time, if it sends again, and otherwise. A leader does most harm when it reaches only a few.
+const CUT_AT_FIRST_SEND: usize = 5;
+const CUT_AT_LATER_SEND: usize = 3;
+const CUT_OTHERWISE: usize = 8;
+
+/// One of so many cuts loses all messages.
+const TOTAL_CUT: usize = 4;
+
+/// How much the decisions of a run vary.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Mix {
+    /// Most are not cut, a repeated request keeps its kind, and any other event has a new partition.
+    /// That keeps the states with few decisions few.
+    Plain,
+    Rich,
 }
 
-#[derive(Default)]
-struct Level {
-    /// Each with the number of runs that have continued from it.
-    states: Vec<(Rc<Point>, usize)>,
-    /// The sum of these numbers.
-    uses: usize,
+/// The decisions of one run.
+pub(super) struct Decisions {
+    events: Rc<Events>,
+    mix: Mix,
+    rates: Rates,
+    /// The process of the last event, and its request.
+    last: Option<(Pid, Option<usize>)>,
+    is_repeating: bool,
 }
 
 impl Decisions {
-    /// Continues a run from a state of some level, as long as it reaches new kinds of states.
-    /// `None` if a drawn event has no effect.
-    pub(super) fn extend(
+    pub(super) fn new(events: &Rc<Events>, mix: Mix, random: &mut Random) -> Decisions {
+        Decisions {
+            events: events.clone(),
+            mix,
+            rates: Rates::lasting(events, random),
+            last: None,
+            is_repeating: false,
+        }
+    }
+
+    /// Whether the next decision repeats the last one.
+    pub(super) fn is_repeating(&self) -> bool {
+        self.is_repeating
+    }
+
+    /// The state after one more decision; `None` if the drawn event has no effect.
+    pub(super) fn take(
         &mut self,
         system: &mut System<'_>,
-        events: &Events,
-        (mut level, mut at): (usize, Rc<Point>),
-        horizon: usize,
+        at: &Rc<Point>,
         random: &mut Random,
-    ) -> Option<Result<Rc<Point>, Violated>> {
-        let mut known_kinds = 0;
-        let mut rates = Rates::lasting(events, random);
-        let mut repeated = None;
-        while at.depth + MAX_ROUNDS < horizon && (known_kinds < KNOWN_KINDS || repeated.is_some()) {
-            let repetition = repeated.and_then(|request| {
-                first_with_effect(system, &at, rates.repeats(&at, request, random))
-            });
-            let event = repetition.or_else(|| {
-                rates = Rates::lasting(events, random);
-                event_step(system, &mut rates, &at, random)
-            })?;
+    ) -> Option<End> {
+        let Decisions { events, mix, rates, last, is_repeating } = self;
+        let is_plain = *mix == Mix::Plain;
+        let repeated = last.filter(|_| std::mem::take(is_repeating));
+        let repetition = repeated.and_then(|(p, request)| {
+            let request = request.filter(|_| is_plain || !random.one_in(OTHER_KIND));
+            Prompter { system, events, rates, random }.repetition(at, (p, request))
+        });
+        let event = repetition.or_else(|| {
+            if last.is_some() && (is_plain || !random.one_in(SAME_PARTITION)) {
+                *rates = Rates::lasting(events, random);
+            }
+            Prompter { system, events, rates, random }.event(at)
+        })?;
 
-            let request = request_of(&event);
-            at = match settled(system, &mut rates, (&at, event), random)? {
-                Ok(next) => next,
-                found => return Some(found),
+        *last = actor(&event);
+        *is_repeating = last.is_some_and(|(_, request)| request.is_some() || !is_plain)
+            && random.one_in(REPEAT);
+        self.settled(system, (at, event), random)
+    }
+
+    /// A round with old messages that have an effect, on the process of the last event.
+    pub(super) fn probe(
+        &mut self,
+        system: &mut System<'_>,
+        at: &Rc<Point>,
+        random: &mut Random,
+    ) -> Option<Step> {
+        let Decisions { events, rates, last, .. } = self;
+        let mut prompter = Prompter { system, events, rates, random };
+        events.has_late_messages.then(|| prompter.old_message(at, last.map(|(p, _)| p)))?
+    }
+
+    /// The quiet state after the `step` of an event; `None` if it has no effect.
+    fn settled(
+        &mut self,
+        system: &mut System<'_>,
+        (start, mut step): (&Rc<Point>, Step),
+        random: &mut Random,
+    ) -> Option<End> {
+        let mut may_cut = self.mix == Mix::Rich || random.one_in(2);
+        let mut at = start.clone();
+        for round in 0..MAX_ROUNDS {
+            match step {
+                Step::To(next) if next.has_states_of(&at) => break,
+                Step::To(next) => at = next,
+                Step::Violates(found) => return Some(Err(found)),
+                Step::Excluded => return None,
+            }
+            if round + 1 == MAX_ROUNDS || system.is_settled(&at) {
+                break;
+            }
+
+            let is_sending = self.last.is_some_and(|(p, _)| system.is_sending(&at, p));
+            let rarity = match (is_sending, round) {
+                (true, 0) => CUT_AT_FIRST_SEND,
+                (true, _) => CUT_AT_LATER_SEND,
+                (false, _) => CUT_OTHERWISE,
             };
-            level += 1;
-            repeated = request.filter(|_| random.one_in(REPEAT));
-
-            for _ in 0..OLD_MESSAGE_PROBES {
-                let probe = late_step(system, &mut rates, &at, request.map(|(p, _)| p), random);
-                if let Some(Step::Violates(found)) = probe {
-                    return Some(Err(found));
-                }
+            if may_cut && random.one_in(rarity) {
+                may_cut = false;
+                let network = self.cut(random);
+                self.rates.set_network(network);
             }
-            known_kinds += usize::from(!self.add(level, &at, system.setup.meter));
+            step = random_step(system, &mut self.rates, &at, random)?;
         }
-        Some(Ok(at))
+        (!Rc::ptr_eq(&at, start)).then_some(Ok(at))
     }
 
-    /// Keeps a state unless its kind is known with as few decisions.
-    fn add(&mut self, level: usize, point: &Rc<Point>, meter: &Meter) -> bool {
-        let kind = kind_with_sizes(point, meter);
-        match self.fewest.get(&kind) {
-            Some((known, place)) if *known <= level => {
-                // A kind ignores the order of the events, so its states take turns.
-                if level == *known {
-                    self.levels[*known].states[*place].0 = point.clone();
-                }
-                return false;
+    /// A network in which no message arrives, or the process of the event reaches only a minority.
+    fn cut(&self, random: &mut Random) -> Network {
+        match self.last {
+            Some((p, _)) if self.mix == Mix::Rich && !random.one_in(TOTAL_CUT) => {
+                let (own, size) = (1 << p.index(), (self.events.n.max(3) - 3) / 2);
+                Network::partition(own | random.subset(self.events.all() & !own, size), 0)
             }
-            None if self.fewest.len() >= MAX_KINDS => return false,
-            _ => {}
+            _ => Network::senders(0),
         }
-
-        self.levels.resize_with(self.levels.len().max(level + 1), Level::default);
-        self.fewest.insert(kind, (level, self.levels[level].states.len()));
-        self.levels[level].states.push((point.clone(), 0));
-        true
-    }
-
-    /// A state of one of the first levels that are not exhausted, with its level.
-    pub(super) fn next(&mut self, random: &mut Random) -> Option<(usize, Rc<Point>)> {
-        let is_open = |k: &usize| self.levels[*k].uses < USES * self.levels[*k].states.len();
-        let open = Vec::from_iter((0..self.levels.len()).filter(is_open).take(OPEN_LEVELS));
-        let Some(number) = open.get(random.below(open.len().max(1))).copied() else {
-            // Another attempt keeps other states of each kind.
-            self.fewest.clear();
-            self.levels.clear();
-            return None;
-        };
-
-        let Level { states, uses } = &mut self.levels[number];
-        let count = states.len();
-        let least = (0..CANDIDATES).map(|_| random.below(count)).min_by_key(|k| states[*k].1)?;
-        *uses += 1;
-        states[least].1 += 1;
-        Some((number, states[least].0.clone()))
     }
 }
 
-/// The round of an event; `None` if the drawn kind of event has no effect.
-fn event_step(
-    system: &mut System<'_>,
-    rates: &mut Rates<'_>,
-    at: &Rc<Point>,
-    random: &mut Random,
-) -> Option<Step> {
-    match rates.event(random)? {
-        Event::Request => prompted_step(system, rates, at, random),
-        Event::OldMessage => late_step(system, rates, at, None, random),
-        Event::Restart => Some(system.step(at, rates.restart(at, random))),
-    }
-}
-
-/// The process that gets a request in this round, and the index of that request.
-fn request_of(step: &Step) -> Option<(Pid, usize)> {
+/// The process that has an event in this round, and the index of its request.
+fn actor(step: &Step) -> Option<(Pid, Option<usize>)> {
     let Step::To(point) = step else { return None };
-    let mut turns = point.edge.as_ref()?.chosen.iter().enumerate();
-    turns.find_map(|(p, turn)| Some((Pid::new(p), turn.request?)))
-}
-
-/// The quiet state after the `step` of an event; `None` if it has no effect.
-fn settled(
-    system: &mut System<'_>,
-    rates: &mut Rates<'_>,
-    (start, mut step): (&Rc<Point>, Step),
-    random: &mut Random,
-) -> Option<Result<Rc<Point>, Violated>> {
-    // The answers to an event are often what a fault keeps back.
-    let cut = random.one_in(CUT).then(|| random.below(CUT_ROUNDS));
-    let mut at = start.clone();
-    for round in 0..MAX_ROUNDS {
-        match step {
-            Step::To(next) if next.has_states_of(&at) => break,
-            Step::To(next) => at = next,
-            Step::Violates(found) => return Some(Err(found)),
-            Step::Excluded => return None,
-        }
-        if system.is_settled(&at) {
-            break;
-        }
-
-        if cut == Some(round) {
-            rates.lose_all();
-        }
-        step = random_step(system, rates, &at, random)?;
-    }
-    (!Rc::ptr_eq(&at, start)).then_some(Ok(at))
+    let mut turns = Pid::all(point.locals.len()).zip(&point.edge.as_ref()?.chosen);
+    let (p, turn) =
+        turns.find(|(_, turn)| turn.request.is_some() || turn.restarts || !turn.late.is_empty())?;
+    Some((p, turn.request))
 }

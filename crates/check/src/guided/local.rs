@@ -1,7 +1,7 @@
 //! The steps of single processes, as the plain round computes them, in a cache of bounded size.
 //!
-//! States here have empty histories of late messages, so that many runs share them. Keys are digests:
-//! a collision can only mislead the search, because a finding is executed again without the cache.
+//! States here have empty histories of late messages, so that many runs share them, unless the
+//! specification reads these. Keys are digests: a collision can only mislead the search, because a finding is executed again without the cache.
 //!
 //! Example: a follower that hears nothing costs one look-up in each round after the first.
 
@@ -9,9 +9,10 @@ use super::digest::{Digest, relation};
 use super::turn::{Message, Turn};
 use crate::footprint::{Dependence, Fields, RoundDependence};
 use crate::hash::FastMap;
+use crate::step::Setting;
 use crate::work::{self, Meter, with_excess};
 use heardof_core::history::{Calls, Object};
-use heardof_core::ir::adversary::{Choices, Extension, is_hidden};
+use heardof_core::ir::adversary::{Choices, Extension, about_histories, is_hidden};
 use heardof_core::machine::{Machine, Stuck};
 use heardof_core::mailbox::Tape;
 use heardof_core::round::{Act, Round};
@@ -24,21 +25,23 @@ use std::sync::Arc;
 /// The caches are emptied when their values have so many scalars and containers.
 const MAX_NODES: u64 = 1 << 19;
 
-/// The work for a scalar or container of a result that is not cached.
-const WORK_PER_NODE: u64 = 700;
+/// The work for a scalar or container of a call that is not cached: of its arguments, and a new one.
+const WORK_PER_READ_NODE: u64 = 150;
+const WORK_PER_NODE: u64 = 600;
 
-/// The work for a call that is not cached. Its values are new to the evaluator's own caches too.
-const WORK_PER_CALL: u64 = 4 * work::CALL;
+/// The work for such a call, and for each receiver of its messages.
+const WORK_PER_CALL: u64 = 5 * work::CALL / 2;
+const WORK_PER_RECEIVER: u64 = 400;
 
 /// The state of a process.
 pub(super) struct Local {
     pub(super) state: Datum,
     pub(super) digest: Digest,
-    /// Those of its fields.
-    digests: Vec<Digest>,
+    /// The digest and the size of each field.
+    parts: Vec<(Digest, u64)>,
     /// Its scalars and containers.
     size: u64,
-    pub(super) has_halted: bool,
+    pub(super) has_halted: Result<bool, Stuck>,
     /// It has just restarted, so the limits apply.
     pub(super) is_limited: bool,
     /// The late messages that it has received, if their number is bounded.
@@ -62,6 +65,10 @@ pub(super) struct Locals<'a> {
     machine: &'a dyn Machine,
     meter: &'a Meter,
     dependences: &'a [RoundDependence],
+    /// The rounds of the phase whose `ready` may panic, as a mask.
+    ready_may_panic: u64,
+    /// The indices of the histories that are emptied, and the empty one.
+    histories: (Vec<usize>, Datum),
     pub(super) extension: Option<Extension>,
     pub(super) object: Option<Object>,
     /// Those of the application.
@@ -81,22 +88,37 @@ impl Local {
 
     /// The digest of these fields.
     pub(super) fn view(&self, fields: Fields) -> Digest {
-        let selected = self.digests.iter().enumerate().filter(|(k, _)| fields.contains(*k));
-        selected.fold(Digest::default(), |all, (_, digest)| all.and(*digest))
+        let selected = self.parts.iter().enumerate().filter(|(k, _)| fields.contains(*k));
+        selected.fold(Digest::default(), |all, (_, (digest, _))| all.and(*digest))
+    }
+
+    /// The digest of the field with this index.
+    pub(super) fn digest_of(&self, field: usize) -> Digest {
+        self.parts[field].0
     }
 }
 
 impl<'a> Locals<'a> {
     pub(super) fn new(
-        (machine, meter): (&'a dyn Machine, &'a Meter),
-        dependences: &'a [RoundDependence],
-        requests: Vec<Datum>,
+        Setting { machine, facts, requests, .. }: Setting<'a>,
+        meter: &'a Meter,
     ) -> Locals<'a> {
+        let choices = requests.iter().map(|request| Choices::of(Some(request)));
+        let requests = choices.filter(|it| !it.restarts).filter_map(|it| it.request).collect();
+
+        let extension = Extension::of(machine.algorithm());
+        let are_unread =
+            machine.typed_program().is_ok_and(|typed| about_histories(&typed).is_empty());
+        let names = extension.iter().filter(|_| are_unread).flat_map(Extension::histories);
+        let index =
+            |name: &String| machine.algorithm().fields.iter().position(|field| field.name == name);
         Locals {
             machine,
             meter,
-            dependences,
-            extension: Extension::of(machine.algorithm()),
+            dependences: &facts.dependences,
+            ready_may_panic: facts.ready_may_panic,
+            histories: (names.filter_map(index).collect(), Datum::set([])),
+            extension,
             object: machine.typed_program().ok().and_then(|typed| Object::of(&typed).ok()?),
             requests,
             states: FastMap::default(),
@@ -112,40 +134,61 @@ impl<'a> Locals<'a> {
         rounds.any(|round| (round.send.effects | round.update.effects).intersects(effects))
     }
 
-    fn without_histories(&self, state: Datum) -> Datum {
-        let histories = self.extension.iter().flat_map(Extension::histories);
-        histories.fold(state, |state, history| {
-            state.with_field(history, Datum::set([])).expect("the state has its histories")
-        })
+    /// What the `send` of some round reads of its context.
+    pub(super) fn read_by_send(&self) -> Effects {
+        let rounds = (1..self.machine.algorithm().rounds.len()).map(|k| self.dependence(k));
+        rounds.fold(self.dependence(0).send.effects, |all, round| all | round.send.effects)
     }
 
-    /// `state` without its histories.
-    pub(super) fn local(&mut self, state: Datum) -> Result<Rc<Local>, Stuck> {
-        let state = self.without_histories(state);
-        let size = work::nodes(&state);
-        self.meter.spend(WORK_PER_CALL + WORK_PER_NODE * size);
-        let digests = match &state {
-            Datum::Struct(_, _, values) => values.iter().map(Digest::of).collect(),
-            other => vec![Digest::of(other)],
-        };
-        let digest = Digest::of(&digests);
-        if let Some(known) = self.states.get(&digest) {
-            return Ok(known.clone());
+    /// `state` without its histories. It shares most fields with the `old` one.
+    pub(super) fn local(&mut self, mut state: Datum, old: Option<&Rc<Local>>) -> Rc<Local> {
+        let (histories, empty) = &self.histories;
+        if let Datum::Struct(_, _, values) = &mut state {
+            for k in histories {
+                if values[*k] != *empty {
+                    Arc::make_mut(values)[*k] = empty.clone();
+                }
+            }
         }
 
+        let mut new_nodes = 0;
+        let part = |(k, value): (usize, &Datum)| match old {
+            Some(old) if old.fields().get(k) == Some(value) => old.parts[k],
+            _ => {
+                let size = work::nodes(value);
+                new_nodes += size;
+                (Digest::of(value), size)
+            }
+        };
+        let values = match &state {
+            Datum::Struct(_, _, values) => values,
+            other => std::slice::from_ref(other),
+        };
+        let parts = Vec::from_iter(values.iter().enumerate().map(part));
+        if let Some(old) = old.filter(|_| new_nodes == 0) {
+            return old.clone();
+        }
+
+        self.meter.spend(WORK_PER_CALL + WORK_PER_NODE * new_nodes);
+        let digest = Digest::of(&parts);
+        if let Some(known) = self.states.get(&digest) {
+            return known.clone();
+        }
+
+        let size = parts.iter().map(|(_, size)| size).sum();
         let extension = self.extension.as_ref();
         let local = Rc::new(Local {
-            has_halted: self.machine.halted(&state)?,
+            has_halted: self.machine.halted(&state),
             is_limited: extension.is_some_and(|it| it.is_limited(&state)),
             delayed: extension.map_or(0, |it| it.delayed(&state)),
             state,
             digest,
-            digests,
+            parts,
             size,
         });
         self.reserve(size);
         self.states.insert(digest, local.clone());
-        Ok(local)
+        local
     }
 
     /// The act in round `place` of the phase, without its heard-of set. The process sends the
@@ -176,6 +219,7 @@ impl<'a> Locals<'a> {
         all: &[Rc<Local>],
         (p, turn): (Pid, &Turn),
     ) -> Result<Sent, Stuck> {
+        all[p.index()].has_halted.clone()?;
         let dependence = self.dependence(at.place).send;
         let key = context(at, (p, turn), dependence).and(all[p.index()].view(dependence.fields));
         if let Some(known) = self.sends.get(&key) {
@@ -187,13 +231,22 @@ impl<'a> Locals<'a> {
         let (outbox, excess) = with_excess(|| with_states(at, &before).send(p, &act));
         let outbox = outbox?;
 
-        let messages = Vec::from_iter(Pid::all(all.len()).map(|q| outbox.message_to(q)));
-        let size = messages.iter().map(|message| message.map_or(1, work::nodes)).sum();
-        self.meter.spend(excess + WORK_PER_CALL * all.len() as u64 + WORK_PER_NODE * size);
-        self.reserve(size);
+        // Most senders have one message for all receivers.
+        let mut last: Option<Message> = None;
+        let mut size = 1;
+        let message = |q| {
+            let value = outbox.message_to(q)?;
+            if last.as_ref().is_none_or(|last| last.value != *value) {
+                size += last.insert(Message::new(value.clone())).size;
+            }
+            last.clone()
+        };
+        let sent = Sent::from_iter(Pid::all(all.len()).map(message));
 
-        let message = |value: &Datum| Message { value: value.clone(), digest: Digest::of(value) };
-        let sent = Sent::from_iter(messages.into_iter().map(|value| value.map(message)));
+        self.meter.spend(
+            excess + WORK_PER_CALL + WORK_PER_RECEIVER * all.len() as u64 + WORK_PER_NODE * size,
+        );
+        self.reserve(size + all.len() as u64);
         self.sends.insert(key, sent.clone());
         Ok(sent)
     }
@@ -210,7 +263,8 @@ impl<'a> Locals<'a> {
         let delayed = if is_counted { turn.late.len() } else { 0 };
 
         // Most steps of a handler do not reach the code that reads the round.
-        let mut dependence = self.dependence(at.place).update;
+        let RoundDependence { update, both, .. } = self.dependence(at.place);
+        let mut dependence = if self.may_panic_in_ready(at.place) { both } else { update };
         let number = dependence.effects.contains(Effects::ROUND).then_some(at.number);
         dependence.effects = dependence.effects.without(Effects::ROUND);
         let own = context(at, (p, turn), dependence).and(all[p.index()].digest).and((
@@ -231,10 +285,11 @@ impl<'a> Locals<'a> {
         let mailbox: Mailbox<Datum> =
             received.iter().map(|(q, message)| (*q, message.value.clone())).collect();
         let (result, excess) = with_excess(|| self.computed(at, all, (p, turn), &mailbox));
-        let size = all[p.index()].size + mailbox.values().map(work::nodes).sum::<u64>();
-        self.meter.spend(excess + WORK_PER_CALL + WORK_PER_NODE / 4 * size);
+        let size = all[p.index()].size + received.iter().map(|(_, it)| it.size).sum::<u64>();
+        self.meter.spend(excess + WORK_PER_CALL + WORK_PER_READ_NODE * size);
         let (update, tape) = result?;
-        let varies = !tape.script().is_empty() || number.is_some() && !tape.unread().round;
+        let varies = !tape.script().is_empty()
+            || number.is_some() && (!tape.unread().round || self.may_panic_in_ready(at.place));
 
         self.reserve(4);
         if varies {
@@ -256,6 +311,9 @@ impl<'a> Locals<'a> {
         let before = states(all);
         let round = with_states(at, &before);
         let act = self.act(turn, at.place, BTreeMap::new());
+        if self.may_panic_in_ready(at.place) {
+            ready(round, (p, &act), mailbox)?;
+        }
         let outcome = round.update(p, &act, mailbox);
         let state = outcome.state?;
 
@@ -263,20 +321,22 @@ impl<'a> Locals<'a> {
         let calls = self.object.as_ref().map(calls).transpose()?;
         let calls = calls.map(|calls| Rc::new((calls.clone(), Digest::of(&calls))));
 
-        let state = self.without_histories(state);
-        let old = &all[p.index()];
-        let next = if state == old.state { old.clone() } else { self.local(state)? };
+        let next = self.local(state, Some(&all[p.index()]));
         let effect = self.effect(&all[p.index()], &next).and(at.place);
         Ok((Update { next, calls, effect }, outcome.tape))
     }
 
     fn effect(&self, old: &Local, new: &Local) -> Digest {
         let fields = self.machine.algorithm().fields.iter().enumerate();
-        let is_changed = |k: usize| old.digests.get(k) != new.digests.get(k);
+        let is_changed = |k: usize| old.parts.get(k) != new.parts.get(k);
         let changed = fields.filter(|(k, field)| is_changed(*k) && !is_hidden(field.name));
         changed.fold(Digest::default(), |effect, (k, _)| {
             effect.and((k, relation(&old.fields()[k], &new.fields()[k])))
         })
+    }
+
+    fn may_panic_in_ready(&self, place: usize) -> bool {
+        self.ready_may_panic >> place & 1 == 1
     }
 
     fn dependence(&self, place: usize) -> RoundDependence {
@@ -292,6 +352,17 @@ impl<'a> Locals<'a> {
             self.updates.clear();
         }
     }
+}
+
+/// Calls the `ready` of `p`, to see whether it panics.
+pub(super) fn ready(
+    round: Round<'_>,
+    (p, act): (Pid, &Act),
+    mailbox: &Mailbox<Datum>,
+) -> Result<(), Stuck> {
+    let mailbox = mailbox.clone().with_ties(Tape::new(vec![]));
+    let state = &round.before[p.index()];
+    round.machine.ready(round.place, state, &mailbox, &round.moment(p, act)).map(drop)
 }
 
 pub(super) fn states(all: &[Rc<Local>]) -> Vec<Datum> {

@@ -2,11 +2,10 @@
 //!
 //! Example: the messages that may arrive late at a point are those that its ancestors have sent.
 
-use super::digest::Digest;
+use super::digest::{Digest, variant};
 use super::local::{Local, Sent, states};
 use super::turn::{Message, Move};
 use crate::predicate::set_of;
-use heardof_core::heard_of::HeardOfData;
 use heardof_core::history::History;
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Pid};
@@ -31,22 +30,37 @@ pub(super) struct Start {
     pub(super) inputs: Vec<Datum>,
     pub(super) system: SystemData,
     pub(super) digest: Digest,
+    /// Those of `system`, as a mask.
+    pub(super) byzantine: u64,
+    /// What was sent before it: the round of the phase, the sender, the receiver and the message.
+    pub(super) sent: Vec<(usize, Pid, Pid, Message)>,
 }
 
 /// The round that has led to a point.
 pub(super) struct Edge {
     pub(super) before: Rc<Point>,
     pub(super) chosen: Move,
-    /// By sender; `None` for one that has halted.
+    /// By sender; `None` for one that is not active.
     pub(super) sent: Vec<Option<Sent>>,
     /// By process: see [`Update::effect`](super::local::Update::effect).
     pub(super) effects: Vec<Digest>,
-    /// Only if a predicate reads them.
-    pub(super) sets: Option<Box<HeardOfData>>,
 }
 
 impl Point {
-    /// The system, with empty histories of late messages.
+    /// The correct processes that have not halted, as a mask.
+    pub(super) fn active(&self) -> u64 {
+        let running = self.locals.iter().enumerate().filter(|(_, it)| it.has_halted != Ok(true));
+        running.fold(0, |mask, (p, _)| mask | 1 << p) & !self.start.byzantine
+    }
+
+    /// The processes whose flags and variants are those of `p`, as a mask. They probably have the
+    /// same role.
+    pub(super) fn alike(&self, p: usize) -> u64 {
+        let variants = |q: usize| self.locals[q].fields().iter().map(variant);
+        (0..self.locals.len()).filter(|q| variants(*q).eq(variants(p))).map(|q| 1 << q).sum()
+    }
+
+    /// The system, without the histories of late messages that no function of the specification reads.
     pub(super) fn system(&self) -> SystemData {
         SystemData {
             now: states(&self.locals),
@@ -83,6 +97,21 @@ impl Point {
         (from, to): (Pid, Pid),
     ) -> impl Iterator<Item = &Message> {
         let alike = self.edges().skip(rounds - 1).step_by(rounds);
-        alike.filter_map(move |edge| edge.sent[from.index()].as_ref()?[to.index()].as_ref())
+        let own =
+            alike.filter_map(move |edge| edge.sent[from.index()].as_ref()?[to.index()].as_ref());
+
+        let link = (self.depth % rounds, from, to);
+        let earlier = self.start.sent.iter().filter(move |(k, q, p, _)| (*k, *q, *p) == link);
+        own.chain(earlier.map(|(.., message)| message))
+    }
+}
+
+/// A recursive drop of a run with thousands of rounds would overflow the stack.
+impl Drop for Point {
+    fn drop(&mut self) {
+        let mut last = self.edge.take();
+        while let Some(mut before) = last.and_then(|edge| Rc::into_inner(edge.before)) {
+            last = before.edge.take();
+        }
     }
 }

@@ -46,6 +46,8 @@ pub(super) struct Layout {
     comparable: Vec<(usize, usize)>,
     /// Enums and truth values.
     modes: Vec<Path>,
+    /// The position in `numbers` of the one that is declared first. Mostly it is a term or a view.
+    epoch: Option<usize>,
 }
 
 /// The quantities of one state.
@@ -57,6 +59,8 @@ pub(super) struct Quantities {
     columns: Vec<Vec<Digest>>,
     /// The variants of its enums, and its truth values.
     pub(super) mode: Digest,
+    /// Its first number in the order of declaration.
+    pub(super) epoch: Number,
 }
 
 impl Path {
@@ -81,6 +85,9 @@ impl Layout {
             layout.add(path, sort);
         }
         layout.numbers.truncate(MAX_NUMBERS);
+        let values =
+            layout.numbers.iter().enumerate().filter(|(_, it)| matches!(it.1, Measure::Value));
+        layout.epoch = values.min_by_key(|(_, (path, _))| &path.0).map(|(k, _)| k);
         layout.by_peer.truncate(MAX_COLLECTIONS);
         layout.modes.truncate(MAX_MODES);
 
@@ -145,7 +152,8 @@ impl Layout {
 
         let mode = self.modes.iter().map(|path| path.of(state).map(variant));
         let mode = mode.fold(Digest::default(), Digest::and);
-        Quantities { numbers, by_peer, columns, mode }
+        let epoch = self.epoch.and_then(|k| numbers[k]);
+        Quantities { numbers, by_peer, columns, mode, epoch }
     }
 
     /// For each two comparable collections: how many first items of the one in `a` are in `b`.

@@ -5,21 +5,23 @@
 //!
 //! Example: of 60 rounds with nine elections, 18 remain with three.
 
-use super::Guide;
-use super::claims::Breach;
 use super::point::Point;
 use super::system::{Step, System, Violated};
 use super::turn::{Move, Removal, Turn};
-use crate::walk::Random;
+use super::{Guide, Policy};
+use crate::random::Random;
+use crate::violation::Breach;
 use crate::work::PER_SECOND;
 use std::mem::discriminant;
 use std::rc::Rc;
 
-/// The search for a shorter run ends after so much work without one.
-const PATIENCE: u64 = PER_SECOND / 2;
+/// The search for a shorter run ends after so many times the quota of its episode without one, or
+/// after the maximum.
+const PATIENCE: u64 = 5;
+const MAX_PATIENCE: u64 = PER_SECOND / 2;
 
-/// The most work for one violation.
-const MAX_WORK: u64 = 3 * PER_SECOND;
+/// The most work for one violation is so many times that.
+const PATIENCES: u64 = 6;
 
 /// The best run so far. A panic has one more move than its run has rounds.
 struct Trail {
@@ -28,26 +30,35 @@ struct Trail {
     moves: Vec<Move>,
 }
 
-pub(super) fn shortened(guide: &mut Guide<'_>, found: Violated, random: &mut Random) -> Violated {
-    let meter = guide.system.setup.meter;
-    let end = meter.spent() + MAX_WORK;
+/// The search that has `found` the violation had this `quota`.
+pub(super) fn shortened(
+    guide: &mut Guide<'_>,
+    (found, quota): (Violated, u64),
+    random: &mut Random,
+) -> Violated {
+    let meter = guide.system.meter;
+    let patience = quota.saturating_mul(PATIENCE).min(MAX_PATIENCE);
+    // Short stretches cannot replace those of a long run.
+    let branches = !matches!(guide.policy, Policy::Steady | Policy::Enduring(_));
+    let end = meter.spent() + patience * if branches { PATIENCES } else { 1 };
     let mut best = Trail::new(found);
     best.edit(&mut guide.system, end);
 
-    let mut until = meter.spent() + PATIENCE;
-    while meter.spent() < until.min(end) {
+    guide.until = end.min(meter.spent() + patience);
+    while branches && !best.moves.is_empty() && guide.has_time() {
         let own = random.pick(&best.path).clone();
         let other = guide.archive.rare(meter, random).filter(|_| random.one_in(4));
 
-        if let Err(found) = guide.extend(other.unwrap_or(own), best.moves.len() - 1, random) {
+        let horizon = best.path[0].depth + best.moves.len() - 1;
+        if let Err(found) = guide.extend(other.unwrap_or(own), horizon, random) {
             best = Trail::new(found);
             best.edit(&mut guide.system, end);
-            until = meter.spent() + PATIENCE;
+            guide.until = end.min(meter.spent() + patience);
         }
     }
 
     // The last removals of events may have left rounds in which nothing happens.
-    best.remove_phases(&mut guide.system, meter.spent() + PATIENCE);
+    best.remove_phases(&mut guide.system, meter.spent() + patience);
     best.found
 }
 
@@ -78,10 +89,10 @@ impl Trail {
 
     fn remove_phases(&mut self, system: &mut System<'_>, end: u64) {
         // With a rotating coordinator, only the removal of n phases keeps the later ones.
-        for phases in (1..=system.setup.n.max(4)).rev() {
+        for phases in (1..=system.setting.n.max(4)).rev() {
             let count = phases * system.rounds();
             for first in (0..self.moves.len()).rev() {
-                if first + count < self.moves.len() && system.setup.meter.spent() < end {
+                if first + count < self.moves.len() && system.meter.spent() < end {
                     self.improve(system, first, self.moves[first + count..].to_vec());
                 }
             }
@@ -89,7 +100,7 @@ impl Trail {
 
         // Two rounds often have independent events.
         for first in (0..self.moves.len()).rev() {
-            if first + 1 < self.moves.len() && system.setup.meter.spent() < end {
+            if first + 1 < self.moves.len() && system.meter.spent() < end {
                 let mut rest = self.moves[first + 1..].to_vec();
                 for (turn, earlier) in rest[0].iter_mut().zip(&self.moves[first]) {
                     turn.absorb(earlier);
@@ -100,11 +111,11 @@ impl Trail {
     }
 
     fn remove_events(&mut self, system: &mut System<'_>, end: u64) {
-        let n = system.setup.n;
+        let n = system.setting.n;
         for round in (0..self.moves.len()).rev() {
             for (p, event) in (0..n).flat_map(|p| Removal::all(n).map(move |event| (p, event))) {
                 let simpler = self.moves.get(round).and_then(|turns| turns[p].without(event));
-                if let Some(simpler) = simpler.filter(|_| system.setup.meter.spent() < end) {
+                if let Some(simpler) = simpler.filter(|_| system.meter.spent() < end) {
                     let mut rest = self.moves[round..].to_vec();
                     rest[0][p] = simpler;
                     self.improve(system, round, rest);

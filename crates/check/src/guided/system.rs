@@ -2,25 +2,31 @@
 //!
 //! Example: a move in which p0 restarts for the second time is excluded by a limit of one.
 
-use super::claims::{Breach, Claims};
+use super::End;
+use super::claims::{Claims, Due};
 use super::digest::Digest;
+use super::forgeries::Forgeries;
 use super::local::{Local, Locals, Sent, Update};
 use super::point::{Edge, Point, Start};
+use super::predicates::Predicates;
 use super::turn::{Message, Move, Turn};
-use crate::error::is_panic;
-use crate::footprint::{Fields, RoundDependence};
+use crate::counterexample::PanicCauses;
+use crate::error::{CheckError, is_panic};
+use crate::footprint::Fields;
 use crate::hash::{FastMap, members};
 use crate::predicate::set_of;
-use crate::walk::Random;
-use crate::work::{self, Meter, with_excess};
-use heardof_core::heard_of::HeardOfData;
+use crate::random::Random;
+use crate::step::Setting;
+use crate::violation::Breach;
+use crate::work::{self, Meter};
 use heardof_core::history::{Calls, History};
-use heardof_core::ir::adversary::{Choices, about_histories, is_hidden};
-use heardof_core::ir::{Field, Speaks, SpecKind};
-use heardof_core::machine::{Machine, Stuck, Subject};
+use heardof_core::ir::adversary::is_hidden;
+use heardof_core::ir::{Field, Speaks};
+use heardof_core::machine::Stuck;
 use heardof_core::round::{self, Round};
+use heardof_core::system::SystemData;
 use heardof_core::typed::Effects;
-use heardof_core::{Datum, Pid, Sort};
+use heardof_core::{Datum, Pid, Set, Sort};
 use std::hash::Hasher;
 use std::rc::Rc;
 
@@ -31,8 +37,8 @@ const WORK_PER_PAIR: u64 = 100;
 /// The work for looking up what one process has sent another in one earlier round.
 const WORK_PER_OLD_ROUND: u64 = 20;
 
-/// So many old messages are tried at each receiver.
-const OLD_MESSAGE_TRIES: usize = 6;
+/// So many mailboxes of old messages are tried at a receiver.
+const OLD_MAILBOX_TRIES: usize = 4;
 
 /// The cache of histories is emptied when they have so many possibilities.
 const MAX_POSSIBILITIES: usize = 1 << 16;
@@ -51,31 +57,13 @@ pub(super) struct Violated {
     pub(super) failing: Option<Move>,
 }
 
-/// What the runs are judged by, as indices of `specs`.
-#[derive(Default)]
-pub(crate) struct Due {
-    /// For each round of the phase: the claims of the state before it.
-    pub(crate) before: Vec<Vec<usize>>,
-    /// The same for its step.
-    pub(crate) steps: Vec<Vec<usize>>,
-    pub(crate) sometimes: Vec<usize>,
-}
-
-/// An algorithm without forged messages, at one size.
-#[derive(Clone, Copy)]
-pub(crate) struct Setup<'a> {
-    pub(crate) machine: &'a dyn Machine,
-    pub(crate) dependences: &'a [RoundDependence],
-    pub(crate) n: usize,
-    pub(crate) parameters: &'a Datum,
-    /// Those of `machine`.
-    pub(crate) requests: &'a [Datum],
-    pub(crate) meter: &'a Meter,
-}
-
 pub(super) struct System<'a> {
-    pub(super) setup: Setup<'a>,
+    pub(super) setting: Setting<'a>,
+    pub(super) meter: &'a Meter,
     pub(super) locals: Locals<'a>,
+    pub(super) predicates: Option<Predicates<'a>>,
+    pub(super) forgeries: Option<Forgeries<'a>>,
+    pub(super) has_searching_claim: bool,
     /// For each round of the phase.
     before: Vec<Claims>,
     steps: Vec<Claims>,
@@ -83,8 +71,7 @@ pub(super) struct System<'a> {
     unreached: Vec<(usize, Claims)>,
     sightings: Vec<(usize, Rc<Point>)>,
     limits: Claims,
-    predicates: Vec<usize>,
-    /// By round.
+    /// By round, up to the one after the horizon. Their states only give their number.
     rounds: Vec<Round<'a>>,
     /// By the digest of a history and the calls after it.
     histories: FastMap<Digest, Rc<(History, Digest)>>,
@@ -93,55 +80,64 @@ pub(super) struct System<'a> {
     lasting: Fields,
 }
 
-/// What the processes do in a round.
-struct Steps {
-    sent: Vec<Option<Sent>>,
-    updates: Vec<Option<Update>>,
+impl Step {
+    /// Where the run is after it; `None` if it is excluded.
+    pub(super) fn end(self) -> Option<End> {
+        match self {
+            Step::Excluded => None,
+            Step::To(next) => Some(Ok(next)),
+            Step::Violates(found) => Some(Err(found)),
+        }
+    }
 }
 
 impl<'a> System<'a> {
-    /// `None` if an assumption reads a history of late messages. Claims that do are left out.
-    pub(super) fn new(setup: Setup<'a>, due: &Due) -> Option<System<'a>> {
-        let Setup { machine, meter, .. } = setup;
-        let typed = machine.typed_program().ok()?;
-        let specs = &machine.algorithm().specs;
-        let unknown = about_histories(&typed);
-        let is_known = |spec: &usize| !unknown.contains(&specs[*spec].name);
+    pub(super) fn new(
+        setting: Setting<'a>,
+        meter: &'a Meter,
+        due: &Due,
+    ) -> Result<System<'a>, CheckError> {
+        const NO_STATES: &[Datum] = &[const { Datum::Unit }; crate::options::MAX_N];
+        let Setting { machine, text, parameters, n, phases, .. } = setting;
+        let algorithm = machine.algorithm();
+        let stuck = |function: &str, why| CheckError::Stuck { function: function.into(), why };
+        let typed = text.program().map_err(|why| stuck(&algorithm.name, why))?.typed();
 
-        let choices = setup.requests.iter().map(|request| Choices::of(Some(request)));
-        let requests = choices.filter(|it| !it.restarts).filter_map(|it| it.request).collect();
-        let locals = Locals::new((machine, meter), setup.dependences, requests);
+        let numbers = 0..=phases * algorithm.rounds.len();
+        let rounds = numbers.map(|number| Round::new(machine, parameters, number, &NO_STATES[..n]));
+        let rounds: Vec<_> =
+            rounds.collect::<Result<_, _>>().map_err(|why| stuck("coordinator", why))?;
+        meter.spend(work::LOOKUP * rounds.len() as u64);
 
+        let locals = Locals::new(setting, meter);
         let limits = locals.extension.as_ref().map_or(vec![], |it| it.limits().to_vec());
-        let is_predicate = |spec: &usize| specs[*spec].kind == SpecKind::Safety;
-        let predicates = Vec::from_iter((0..specs.len()).filter(is_predicate));
-        if !limits.iter().chain(&predicates).all(is_known) {
-            return None;
-        }
-
-        let claims =
-            |specs: &[usize]| Claims::new(&typed, specs.iter().copied().filter(is_known).collect());
         let by_round = |all: &[Vec<usize>]| {
-            let rounds = 0..machine.algorithm().rounds.len();
-            rounds.map(|k| claims(all.get(k).map_or(&[], Vec::as_slice))).collect()
+            let claims =
+                |k| Claims::new(typed, all.get(k).cloned().unwrap_or_default(), due.searches);
+            (0..algorithm.rounds.len()).map(claims).collect()
         };
-        let sometimes = due.sometimes.iter().copied().filter(is_known);
-        let fields = machine.algorithm().fields.iter().enumerate();
         let is_lasting =
-            |(k, field): (usize, &Field)| !is_hidden(field.name) && !System::is_outbox(setup, k);
-        Some(System {
-            setup,
+            |(k, field): (usize, &Field)| !is_hidden(field.name) && !System::is_outbox(setting, k);
+        Ok(System {
+            setting,
+            meter,
             locals,
+            predicates: Predicates::new(setting, meter)?,
+            forgeries: Forgeries::new(setting, meter),
+            has_searching_claim: due.searches,
             before: by_round(&due.before),
             steps: by_round(&due.steps),
-            unreached: sometimes.map(|spec| (spec, Claims::never(&typed, spec))).collect(),
+            unreached: due
+                .sometimes
+                .iter()
+                .map(|spec| (*spec, Claims::never(typed, *spec)))
+                .collect(),
             sightings: vec![],
-            limits: claims(&limits),
-            predicates,
-            rounds: vec![],
+            limits: Claims::new(typed, limits, false),
+            rounds,
             histories: FastMap::default(),
             possibilities: 0,
-            lasting: Fields::of(fields.map(is_lasting)),
+            lasting: Fields::of(algorithm.fields.iter().enumerate().map(is_lasting)),
         })
     }
 
@@ -150,71 +146,80 @@ impl<'a> System<'a> {
         self.before.len()
     }
 
+    /// That of the round with this number, if a run can reach it.
+    pub(super) fn coordinator(&self, round: usize) -> Option<Pid> {
+        Some(self.rounds.get(round)?.coordinator)
+    }
+
     /// Whether a round that changes no state makes no difference to the later ones.
     pub(super) fn ignores_idle_rounds(&self) -> bool {
         let time = Effects::ROUND | Effects::PHASE | Effects::COORDINATOR;
         let mut claims = self.before.iter().chain(&self.steps).chain([&self.limits]);
         self.rounds() == 1
-            && self.predicates.is_empty()
+            && self.predicates.is_none()
             && !self.locals.reads(time)
             && claims.all(Claims::are_timeless)
     }
 
     /// Whether a phase begins at this point. With only one round, nothing may be left to send.
     pub(super) fn is_settled(&mut self, at: &Point) -> bool {
-        let Some(round) = self.round(at.depth).filter(|_| self.rounds() == 1) else {
+        if self.rounds() > 1 {
             return at.depth.is_multiple_of(self.rounds());
+        }
+
+        members(at.active()).all(|p| !self.is_sending(at, Pid::new(p)))
+    }
+
+    /// Whether `p` sends a message in the next round, without a request.
+    pub(super) fn is_sending(&mut self, at: &Point, p: Pid) -> bool {
+        let sent = self.locals.send(self.rounds[at.depth], &at.locals, (p, &Turn::default()));
+        !sent.is_ok_and(|sent| sent.iter().all(Option::is_none))
+    }
+
+    /// Random earlier messages to `to`, at most one of each sender, that would now change it in more
+    /// than its outboxes. Most old messages are ignored, or only answered.
+    pub(super) fn effective_old_messages(
+        &mut self,
+        at: &Point,
+        to: Pid,
+        random: &mut Random,
+    ) -> Option<Vec<(Pid, Message)>> {
+        let mut old: Vec<(Pid, &Message)> = vec![];
+        for from in members(at.active()).map(Pid::new) {
+            old.extend(at.old_messages(self.rounds(), (from, to)).map(|message| (from, message)));
+        }
+        old.sort_by_key(|(from, message)| (*from, message.digest.finish()));
+        old.dedup_by_key(|(from, message)| (*from, message.digest));
+        self.meter.spend(WORK_PER_OLD_ROUND * (self.setting.n * at.depth) as u64);
+
+        let (round, idle) = (self.rounds[at.depth], Turn::default());
+        let mut lasting = |received: &[(Pid, &Message)]| {
+            self.meter.spend(WORK_PER_PAIR);
+            let update = self.locals.update(round, &at.locals, (to, &idle), received);
+            update.ok().map(|it| it.next.view(self.lasting))
         };
-        members(active(&at.locals)).all(|p| {
-            let sent = self.locals.send(round, &at.locals, (Pid::new(p), &Turn::default()));
-            sent.is_ok_and(|sent| sent.iter().all(Option::is_none))
+        let unaffected = lasting(&[]);
+
+        // One call tests messages of several senders. But one of them may also hide another.
+        (0..old.len().min(OLD_MAILBOX_TRIES)).find_map(|attempt| {
+            let by_sender = old.chunk_by(|a, b| a.0 == b.0);
+            let mailbox = match attempt % 2 {
+                0 => by_sender
+                    .filter_map(|own| (!random.one_in(4)).then(|| *random.pick(own)))
+                    .collect(),
+                _ => vec![*random.pick(&old)],
+            };
+            let owned =
+                || mailbox.iter().map(|(from, message)| (*from, (*message).clone())).collect();
+            (lasting(&mailbox) != unaffected).then(owned)
         })
     }
 
-    /// A random earlier message that would now change its receiver in more than its outboxes, with
-    /// its sender and its receiver. Most old messages are ignored, or only answered.
-    pub(super) fn effective_old_message(
-        &mut self,
-        at: &Point,
-        preferred: Option<Pid>,
-        random: &mut Random,
-    ) -> Option<(Pid, Pid, Message)> {
-        let round = self.round(at.depth)?;
-        let n = self.setup.n;
-        let idle = Turn::default();
-        let first = preferred.map_or_else(|| random.below(n), Pid::index);
-        let is_active = |p: &Pid| !at.locals[p.index()].has_halted;
-
-        for to in (first..first + n).map(|p| Pid::new(p % n)).filter(is_active) {
-            let mut old: Vec<(Pid, &Message)> = vec![];
-            for from in Pid::all(n).filter(is_active) {
-                let sent = at.old_messages(self.rounds(), (from, to));
-                old.extend(sent.map(|message| (from, message)));
-            }
-            old.sort_by_key(|(from, message)| (*from, message.digest.finish()));
-            old.dedup_by_key(|(from, message)| (*from, message.digest));
-            self.setup.meter.spend(WORK_PER_OLD_ROUND * (n * at.depth) as u64);
-
-            let mut lasting = |received: &[(Pid, &Message)]| {
-                self.setup.meter.spend(WORK_PER_PAIR);
-                let update = self.locals.update(round, &at.locals, (to, &idle), received);
-                update.ok().map(|it| it.next.view(self.lasting))
-            };
-            let unaffected = lasting(&[]);
-            for _ in 0..old.len().min(OLD_MESSAGE_TRIES) {
-                let (from, message) = old.swap_remove(random.below(old.len()));
-                if lasting(&[(from, message)]) != unaffected {
-                    return Some((from, to, message.clone()));
-                }
-            }
-        }
-        None
-    }
-
     /// Whether the field with this index is one that a handler fills for `send`.
-    pub(super) fn is_outbox(setup: Setup<'_>, field: usize) -> bool {
-        let algorithm = setup.machine.algorithm();
-        let ([round], [dependence]) = (&algorithm.rounds[..], setup.dependences) else {
+    pub(super) fn is_outbox(setting: Setting<'_>, field: usize) -> bool {
+        let algorithm = setting.machine.algorithm();
+        let ([round], [dependence]) = (&algorithm.rounds[..], &setting.facts.dependences[..])
+        else {
             return false;
         };
 
@@ -227,80 +232,112 @@ impl<'a> System<'a> {
         holds_messages && dependence.send.fields.contains(field)
     }
 
-    /// The first state; `None` if the assumptions exclude it. Exhaustive levels judge it.
-    pub(super) fn start(&mut self, inputs: Vec<Datum>) -> Option<Rc<Point>> {
-        let Setup { machine, parameters, n, meter, .. } = self.setup;
-        meter.spend(work::CALL * n as u64);
+    /// The first state of these inputs; `None` if the assumptions exclude it.
+    pub(super) fn start(&mut self, inputs: Vec<Datum>) -> Option<End> {
+        let Setting { machine, parameters, n, fault, .. } = self.setting;
+        self.meter.spend(2 * work::CALL * n as u64);
         let system = round::start(machine, parameters, &inputs).ok()?;
+        let system = SystemData { byzantine: set_of(fault.byzantine), ..system };
         if round::may_begin(machine, &system) != Ok(true) {
             return None;
         }
+        self.first_point(inputs, system, Some(&[]))
+    }
 
-        let history = self.locals.object.as_ref().map(|object| History::new(object, n));
+    /// The origin of the setting, which follows the `earlier` calls.
+    pub(super) fn resume(&mut self, earlier: Option<&[Vec<Calls>]>) -> Option<End> {
+        self.first_point(vec![], self.setting.origin?.clone(), earlier)
+    }
+
+    /// The start of a run in this state.
+    pub(super) fn first_point(
+        &mut self,
+        inputs: Vec<Datum>,
+        system: SystemData,
+        earlier: Option<&[Vec<Calls>]>,
+    ) -> Option<End> {
+        let Setting { machine, n, .. } = self.setting;
+        let history = self.locals.object.as_ref().zip(earlier);
+        let history = history.map(|(object, calls)| History::of_run(object, n, calls));
         let history = history.transpose().ok()?.map(|it| Rc::new((it, Digest::default())));
-        let locals = system.now.iter().map(|state| self.locals.local(state.clone()).ok());
-        let locals = locals.collect::<Option<_>>()?;
 
-        let start = Rc::new(Start { digest: Digest::of(&inputs), inputs, system });
-        Some(Rc::new(Point {
-            locals,
-            depth: 0,
+        let mut sent = vec![];
+        if let Some(extension) = &self.locals.extension {
+            for (k, q) in (0..self.rounds()).flat_map(|k| Pid::all(n).map(move |q| (k, q))) {
+                let messages = extension.sent(k, &system.now[q.index()]).into_iter();
+                sent.extend(messages.map(|(p, value)| (k, q, p, Message::new(value.clone()))));
+            }
+        }
+
+        let mask = |set: &Set<Pid>| set.iter().fold(0, |mask, p| mask | 1 << p.index());
+        let byzantine = mask(&system.byzantine);
+        let first = Rc::new(Point {
+            locals: system.now.iter().map(|state| self.locals.local(state.clone(), None)).collect(),
+            depth: system.round,
             weight: 0,
-            kernel: (1 << n) - 1,
+            kernel: mask(&system.kernel),
             history,
-            start,
+            start: Rc::new(Start { digest: Digest::of(&inputs), inputs, system, byzantine, sent }),
             edge: None,
-        }))
+        });
+
+        let place = first.depth % self.rounds();
+        Some(match self.before[place].breach((machine, self.meter), None, &first).ok()? {
+            Some(breach) => Err(Violated { breach, last: first, failing: None }),
+            None => Ok(first),
+        })
     }
 
     pub(super) fn step(&mut self, at: &Rc<Point>, chosen: Move) -> Step {
-        let n = self.setup.n as u64;
-        self.setup.meter.spend(WORK_PER_PROCESS * n + WORK_PER_PAIR * n * n);
+        let n = self.setting.n as u64;
+        self.meter.spend(WORK_PER_PROCESS * n + WORK_PER_PAIR * n * n);
         self.attempt(at, chosen).unwrap_or(Step::Excluded)
     }
 
     fn attempt(&mut self, at: &Rc<Point>, mut chosen: Move) -> Option<Step> {
-        let active = active(&at.locals);
-        let round = self.round(at.depth).filter(|_| active != 0)?;
-        for (p, turn) in Pid::all(self.setup.n).zip(&mut chosen) {
+        // No run goes beyond the horizon.
+        self.rounds.get(at.depth + 1)?;
+        let active = at.active();
+        for (p, turn) in Pid::all(self.setting.n).zip(&mut chosen) {
             self.restrict(at, active, (p, turn));
         }
-
-        let sets = (!self.predicates.is_empty()).then(|| Box::new(heard_of(at, active, &chosen)));
-        if sets.as_ref().is_some_and(|sets| !self.admits(at, sets)) {
+        if self.predicates.as_ref().is_some_and(|predicates| !predicates.admit(at, &chosen)) {
             return None;
         }
 
-        let Steps { sent, updates } = match self.execute(round, at, &chosen) {
-            Ok(steps) => steps,
-            // A limit may exclude a restart or a late message, and with it the panic.
-            Err((p, why)) if is_panic(&why) && self.is_within_every_limit(at, &chosen) => {
-                let request = chosen[p.index()].request.map(|k| self.locals.requests[k].clone());
-                let breach = Breach::Panic(p, why, request);
-                return Some(Step::Violates(Violated {
-                    breach,
-                    last: at.clone(),
-                    failing: Some(chosen),
-                }));
-            }
-            Err(_) => return None,
+        let sent = match self.sent(at, &chosen) {
+            Ok(sent) => sent,
+            Err(panic) => return self.panic(at, chosen, panic),
         };
+        let mut updates = vec![None; self.setting.n];
+        for p in members(active) {
+            // The predicates have counted an altered message as one that differs.
+            let sent_by = |q: Pid| sent[q.index()].as_ref()?[p].as_ref().map(|it| it.digest);
+            if chosen[p].forged.iter().any(|(q, message)| sent_by(*q) == Some(message.digest)) {
+                return None;
+            }
+
+            match self.update(at, &sent, (Pid::new(p), &chosen[p])) {
+                Ok(update) => updates[p] = Some(update),
+                Err(why) => return self.panic(at, chosen, (Pid::new(p), why)),
+            }
+        }
 
         let next = |(old, update): (&Rc<Local>, &Option<Update>)| {
             update.as_ref().map_or(old, |it| &it.next).clone()
         };
         let effects =
             updates.iter().map(|it| it.as_ref().map_or(Digest::default(), |it| it.effect));
-        let kernel = chosen.iter().fold(at.kernel & active, |kernel, turn| kernel & !turn.lost);
-        let heavy = chosen.iter().filter(|turn| turn.request.is_some() || turn.restarts);
+        let kernel =
+            members(active).fold(at.kernel, |kernel, p| kernel & chosen[p].hearing(active).heard);
         let next = Rc::new(Point {
             locals: at.locals.iter().zip(&updates).map(next).collect(),
             depth: at.depth + 1,
-            weight: at.weight + 1 + 2 * heavy.count(),
+            weight: at.weight + 1 + chosen.iter().map(Turn::weight).sum::<usize>(),
             kernel,
             history: self.history_after(at, &updates).ok()?,
             start: at.start.clone(),
-            edge: Some(Edge { before: at.clone(), chosen, sent, effects: effects.collect(), sets }),
+            edge: Some(Edge { before: at.clone(), chosen, sent, effects: effects.collect() }),
         });
         if !self.is_within_limits(&next) {
             return None;
@@ -321,7 +358,7 @@ impl<'a> System<'a> {
 
     /// A function that cannot be evaluated is left to the exhaustive levels.
     fn note_sightings(&mut self, old: &Point, new: &Rc<Point>) {
-        let Setup { machine, meter, .. } = self.setup;
+        let (machine, meter) = (self.setting.machine, self.meter);
         self.unreached.retain_mut(|(spec, never)| {
             let old = (machine.algorithm().specs[*spec].speaks == Speaks::Step).then_some(old);
             let result = never.breach((machine, meter), old, new);
@@ -332,17 +369,8 @@ impl<'a> System<'a> {
         });
     }
 
-    /// The round with this number. Its states only give their number.
-    fn round(&mut self, number: usize) -> Option<Round<'a>> {
-        const NO_STATES: &[Datum] = &[const { Datum::Unit }; crate::options::MAX_N];
-        let Setup { machine, parameters, n, .. } = self.setup;
-        for number in self.rounds.len()..=number {
-            self.rounds.push(Round::new(machine, parameters, number, &NO_STATES[..n]).ok()?);
-        }
-        Some(self.rounds[number])
-    }
-
-    /// Removes what cannot happen at this point: a late message has to be sent before, and heard.
+    /// Removes what cannot happen at this point: a late message has to be sent before, and heard,
+    /// and a forged one needs valid signatures.
     fn restrict(&self, at: &Point, active: u64, (p, turn): (Pid, &mut Turn)) {
         if active >> p.index() & 1 == 0 {
             *turn = Turn::default();
@@ -354,35 +382,61 @@ impl<'a> System<'a> {
             arriving >> q.index() & 1 == 1
                 && at.old_messages(self.rounds(), (*q, p)).any(|old| old.digest == late.digest)
         });
+        turn.forged.retain(|(q, forged)| {
+            (arriving | at.start.byzantine) >> q.index() & 1 == 1
+                && self.forgeries.as_ref().is_some_and(|it| it.is_valid(at, forged))
+        });
     }
 
-    fn execute(
+    /// What each process sends in the round after `at`, or the first that is stuck.
+    pub(super) fn sent(
         &mut self,
-        round: Round<'_>,
         at: &Point,
         chosen: &[Turn],
-    ) -> Result<Steps, (Pid, Stuck)> {
-        let n = self.setup.n;
-        let active = || members(active(&at.locals)).map(Pid::new);
-        let mut steps = Steps { sent: vec![None; n], updates: vec![None; n] };
-        for q in active() {
-            let sent = self.locals.send(round, &at.locals, (q, &chosen[q.index()]));
-            steps.sent[q.index()] = Some(sent.map_err(|why| (q, why))?);
+    ) -> Result<Vec<Option<Sent>>, (Pid, Stuck)> {
+        let mut all = vec![None; self.setting.n];
+        for q in members(at.active()).map(Pid::new) {
+            let sent = self.locals.send(self.rounds[at.depth], &at.locals, (q, &chosen[q.index()]));
+            all[q.index()] = Some(sent.map_err(|why| (q, why))?);
+        }
+        Ok(all)
+    }
+
+    /// The step of `p` in the round after `at`.
+    pub(super) fn update(
+        &mut self,
+        at: &Point,
+        sent: &[Option<Sent>],
+        (p, turn): (Pid, &Turn),
+    ) -> Result<Update, Stuck> {
+        let message = |q: Pid| {
+            let mut substitutes = turn.forged.iter().chain(&turn.late);
+            match substitutes.find(|(sender, _)| *sender == q) {
+                Some((_, substitute)) => Some((q, substitute)),
+                None => Some((
+                    q,
+                    sent[q.index()].as_ref().filter(|_| turn.hears(q))?[p.index()].as_ref()?,
+                )),
+            }
+        };
+        let received = Vec::from_iter(Pid::all(sent.len()).filter_map(message));
+        self.locals.update(self.rounds[at.depth], &at.locals, (p, turn), &received)
+    }
+
+    /// The violation of a process that is stuck; `None` if the evaluator is to blame.
+    fn panic(&self, at: &Rc<Point>, chosen: Move, (p, why): (Pid, Stuck)) -> Option<Step> {
+        // A limit may exclude a restart or a late message, and with it the panic.
+        if !is_panic(&why) || !self.is_within_every_limit(at, &chosen) {
+            return None;
         }
 
-        let mut received: Vec<(Pid, &Message)> = Vec::with_capacity(n);
-        for p in active() {
-            let turn = &chosen[p.index()];
-            received.clear();
-            received.extend(active().filter(|q| turn.hears(*q)).filter_map(|q| {
-                let late = turn.late.iter().find(|(sender, _)| *sender == q).map(|(_, it)| it);
-                Some((q, late.or(steps.sent[q.index()].as_ref()?[p.index()].as_ref())?))
-            }));
-
-            let update = self.locals.update(round, &at.locals, (p, turn), &received);
-            steps.updates[p.index()] = Some(update.map_err(|why| (p, why))?);
-        }
-        Ok(steps)
+        let turn = &chosen[p.index()];
+        let causes = PanicCauses {
+            forged: turn.forged.iter().map(|(q, message)| (*q, message.value.clone())).collect(),
+            request: turn.request.map(|k| self.locals.requests[k].clone()),
+        };
+        let breach = Breach::Panic(p, why, causes);
+        Some(Step::Violates(Violated { breach, last: at.clone(), failing: Some(chosen) }))
     }
 
     fn history_after(
@@ -403,7 +457,7 @@ impl<'a> System<'a> {
             Vec::from_iter(calls().map(|it| it.map_or_else(Calls::default, |it| it.0.clone())));
         let history = earlier.0.after(object, &calls);
         let size = earlier.0.size() + history.as_ref().map_or(MAX_POSSIBILITIES, History::size);
-        self.setup.meter.spend(work::CALL * (self.setup.n * size) as u64);
+        self.meter.spend(work::CALL * (self.setting.n * size) as u64);
         let history = history?;
 
         self.possibilities += history.size();
@@ -415,26 +469,6 @@ impl<'a> System<'a> {
         Ok(Some(self.histories.entry(key).or_insert(Rc::new((history, digest))).clone()))
     }
 
-    /// Whether the `#[safety]` predicates hold. One that panics does not.
-    fn admits(&self, at: &Point, sets: &HeardOfData) -> bool {
-        let Setup { machine, meter, n, .. } = self.setup;
-        let system = at.system();
-        let earlier = at.edge.as_ref().and_then(|edge| edge.sets.as_deref());
-
-        self.predicates.iter().all(|spec| {
-            let subject = match (machine.algorithm().specs[*spec].speaks, earlier) {
-                (Speaks::State, _) => Subject::State(&system),
-                (Speaks::StateHeard, _) => Subject::StateHeard(&system, sets),
-                (Speaks::HeardTwice, Some(earlier)) => Subject::HeardTwice(earlier, sets),
-                (Speaks::HeardTwice, None) => return true,
-                _ => Subject::Heard(sets),
-            };
-            let (verdict, excess) = with_excess(|| machine.holds(*spec, subject));
-            meter.spend(excess + work::CALL + work::COMBINATION * (n * n) as u64);
-            verdict == Ok(true)
-        })
-    }
-
     fn max_late(&self) -> u64 {
         let bound = self.locals.extension.as_ref().and_then(|it| it.max_late());
         bound.map_or(u64::MAX, u64::from)
@@ -443,11 +477,13 @@ impl<'a> System<'a> {
     /// Whether no limit can exclude the move, whatever its result is.
     fn is_within_every_limit(&self, at: &Point, chosen: &[Turn]) -> bool {
         let late = chosen.iter().map(|turn| turn.late.len() as u64).sum::<u64>();
-        delayed(at) + late <= self.max_late() && chosen.iter().all(|turn| !turn.restarts)
+        let has_limits = self.locals.extension.as_ref().is_some_and(|it| !it.limits().is_empty());
+        delayed(at) + late <= self.max_late()
+            && !(has_limits && chosen.iter().any(|turn| turn.restarts))
     }
 
     fn is_within_limits(&mut self, point: &Point) -> bool {
-        let judge = (self.setup.machine, self.setup.meter);
+        let judge = (self.setting.machine, self.meter);
         let has_restart = point.locals.iter().any(|local| local.is_limited);
         delayed(point) <= self.max_late()
             && (!has_restart || self.limits.breach(judge, None, point) == Ok(None))
@@ -455,7 +491,7 @@ impl<'a> System<'a> {
 
     /// The first claim that the step to `new` violates. An error is a limit of the evaluator.
     fn breach(&mut self, old: &Point, new: &Point) -> Result<Option<Breach>, Stuck> {
-        let Setup { machine, meter, .. } = self.setup;
+        let (machine, meter) = (self.setting.machine, self.meter);
         if new.history.as_ref().is_some_and(|history| !history.0.is_linearizable()) {
             return Ok(machine.algorithm().linearizable().map(Breach::Claim));
         }
@@ -468,22 +504,6 @@ impl<'a> System<'a> {
     }
 }
 
-/// The processes that have not halted, as a mask.
-pub(super) fn active(locals: &[Rc<Local>]) -> u64 {
-    locals.iter().enumerate().map(|(p, local)| u64::from(!local.has_halted) << p).sum()
-}
-
 fn delayed(point: &Point) -> u64 {
     point.locals.iter().map(|local| local.delayed).sum()
-}
-
-fn heard_of(at: &Point, active: u64, chosen: &[Turn]) -> HeardOfData {
-    let heard = |(p, turn): (usize, &Turn)| set_of((active >> p & 1) * (active & !turn.lost));
-    let heard = chosen.iter().enumerate().map(heard).collect();
-    HeardOfData {
-        coins: chosen.iter().map(|turn| turn.coin).collect(),
-        active: set_of(active),
-        kernel_before: set_of(at.kernel),
-        ..HeardOfData::benign(heard, at.depth, at.start.system.parameters.clone())
-    }
 }

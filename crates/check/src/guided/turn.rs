@@ -5,8 +5,13 @@
 //! Example: p1 does not hear p0, gets an old vote of p2, and is asked to time out.
 
 use super::digest::Digest;
-use crate::walk::Random;
+use crate::random::Random;
+use crate::work;
 use heardof_core::{Datum, Pid};
+
+/// The seeds that take the first and the last candidate of each tie and choice.
+pub(super) const FIRST_TIES: u8 = 0;
+pub(super) const LAST_TIES: u8 = 1;
 
 /// The ties and choices of a step that are drawn. Later ones take their first candidate.
 const DRAWN_TIES: usize = 8;
@@ -18,19 +23,33 @@ const TIE_BOUNDS: [usize; 5] = [2, 2, 3, 5, 12];
 pub(super) struct Message {
     pub(super) value: Datum,
     pub(super) digest: Digest,
+    /// Its scalars and containers.
+    pub(super) size: u64,
+}
+
+/// What the predicates see of a turn.
+#[derive(Clone, Copy, Hash, Default)]
+pub(super) struct Hearing {
+    /// The senders that it hears, as a mask.
+    pub(super) heard: u64,
+    /// Those whose messages are not forged.
+    pub(super) safe: u64,
+    pub(super) coin: bool,
 }
 
 #[derive(Clone, Default)]
 pub(super) struct Turn {
-    /// The senders that it does not hear, as a mask.
+    /// The correct senders that it does not hear, as a mask.
     pub(super) lost: u64,
     /// By sender: an earlier message that arrives in place of the current one.
     pub(super) late: Vec<(Pid, Message)>,
+    /// By sender: an altered message, or that of a Byzantine process, which is otherwise not heard.
+    pub(super) forged: Vec<(Pid, Message)>,
     /// An index of the application's requests.
     pub(super) request: Option<usize>,
     pub(super) restarts: bool,
     pub(super) coin: bool,
-    /// The seed of its ties and choices; 0 takes the first of each.
+    /// The seed of its ties and choices.
     pub(super) ties: u8,
 }
 
@@ -43,6 +62,7 @@ pub(super) enum Removal {
     Restart,
     Request,
     LateMessages,
+    Forgeries,
     Losses,
     Coin,
     Ties,
@@ -51,22 +71,45 @@ pub(super) enum Removal {
 
 impl Removal {
     pub(super) fn all(n: usize) -> impl Iterator<Item = Removal> {
-        use Removal::{Coin, FaultsOf, LateMessages, Losses, Request, Restart, Ties};
-        let kinds = [Restart, Request, LateMessages, Losses, Coin, Ties];
+        use Removal::{Coin, FaultsOf, Forgeries, LateMessages, Losses, Request, Restart, Ties};
+        let kinds = [Restart, Request, LateMessages, Forgeries, Losses, Coin, Ties];
         kinds.into_iter().chain(Pid::all(n).map(FaultsOf))
     }
 }
 
+impl Message {
+    pub(super) fn new(value: Datum) -> Message {
+        Message { digest: Digest::of(&value), size: work::nodes(&value), value }
+    }
+}
+
 impl Turn {
+    /// Its sets, if the processes of this mask are `active`.
+    pub(super) fn hearing(&self, active: u64) -> Hearing {
+        let forged = self.forged.iter().fold(0, |mask, (q, _)| mask | 1 << q.index());
+        let arriving = active & !self.lost;
+        Hearing { heard: arriving | forged, safe: arriving & !forged, coin: self.coin }
+    }
+
     pub(super) fn hears(&self, sender: Pid) -> bool {
         self.lost >> sender.index() & 1 == 0
     }
 
     /// Its faults and requests.
     pub(super) fn events(&self) -> usize {
-        let single = [self.restarts, self.request.is_some(), self.coin, self.ties != 0];
-        let single = single.into_iter().filter(|occurs| *occurs).count();
-        self.lost.count_ones() as usize + self.late.len() + single
+        self.lost.count_ones() as usize + self.deviations()
+    }
+
+    /// The same without its losses.
+    pub(super) fn deviations(&self) -> usize {
+        let single = [self.restarts, self.request.is_some(), self.coin, self.ties != FIRST_TIES];
+        single.into_iter().filter(|occurs| *occurs).count() + self.late.len() + self.forged.len()
+    }
+
+    /// What it adds to the weight of a run, in rounds. A request makes the states larger, and a
+    /// restart uses up a limit.
+    pub(super) fn weight(&self) -> usize {
+        2 * usize::from(self.request.is_some()) + 8 * usize::from(self.restarts)
     }
 
     pub(super) fn remove_faults(&mut self) {
@@ -92,12 +135,14 @@ impl Turn {
             Removal::Restart => turn.restarts = false,
             Removal::Request => turn.request = None,
             Removal::LateMessages => turn.late.clear(),
+            Removal::Forgeries => turn.forged.clear(),
             Removal::Losses => turn.lost = 0,
             Removal::Coin => turn.coin = false,
-            Removal::Ties => turn.ties = 0,
+            Removal::Ties => turn.ties = FIRST_TIES,
             Removal::FaultsOf(sender) => {
                 turn.lost &= !(1 << sender.index());
                 turn.late.retain(|(q, _)| *q != sender);
+                turn.forged.retain(|(q, _)| *q != sender);
             }
         }
         (turn.events() < self.events()).then_some(turn)
@@ -110,6 +155,10 @@ impl Turn {
             let bound = *random.pick(&TIE_BOUNDS);
             random.below(bound)
         };
-        (0..if self.ties == 0 { 0 } else { DRAWN_TIES }).map(tie).collect()
+        match self.ties {
+            FIRST_TIES => vec![],
+            LAST_TIES => vec![usize::MAX; DRAWN_TIES],
+            _ => (0..DRAWN_TIES).map(tie).collect(),
+        }
     }
 }

@@ -7,9 +7,9 @@
 
 use super::digest::{Digest, variant};
 use super::point::{Edge, Point};
-use super::{Faults, Guide, Inputs, replay};
+use super::{Guide, replay};
 use crate::hash::FastMap;
-use crate::walk::Random;
+use crate::random::Random;
 use crate::work::PER_SECOND;
 use heardof_core::Datum;
 use heardof_core::round::Run;
@@ -35,18 +35,13 @@ pub(crate) struct Variety {
 
 impl Variety {
     /// The next run; `None` if the assumptions have excluded all candidates.
-    pub(crate) fn run(
-        &mut self,
-        guide: &mut Guide<'_>,
-        inputs: Inputs<'_>,
-        random: &mut Random,
-    ) -> Option<Run> {
+    pub(crate) fn run(&mut self, guide: &mut Guide<'_>, random: &mut Random) -> Option<Run> {
         let last = if random.one_in(UNSELECTED) {
-            let start = guide.system.start(inputs(random))?;
-            let result = guide.extend_to(start, guide.horizon, Faults::Random, random);
+            let result =
+                guide.start(random)?.and_then(|start| guide.extend_to_horizon(start, random));
             result.unwrap_or_else(|found| found.last)
         } else {
-            self.best_candidate(guide, inputs, random)?
+            self.best_candidate(guide, random)?
         };
 
         if self.kinds.len() < MAX_KINDS {
@@ -55,18 +50,13 @@ impl Variety {
         replay::replayed(&mut guide.system, &last).filter(|run| !run.acts.is_empty())
     }
 
-    fn best_candidate(
-        &self,
-        guide: &mut Guide<'_>,
-        inputs: Inputs<'_>,
-        random: &mut Random,
-    ) -> Option<Rc<Point>> {
-        let meter = guide.system.setup.meter;
+    fn best_candidate(&self, guide: &mut Guide<'_>, random: &mut Random) -> Option<Rc<Point>> {
+        let meter = guide.system.meter;
         let until = meter.spent() + WORK_PER_RUN;
         let mut best: Option<(usize, Rc<Point>)> = None;
 
         while meter.spent() < until {
-            let Some(Ok(last)) = guide.sample(inputs, random) else { continue };
+            let Some(Ok(last)) = guide.sample(random) else { continue };
             meter.spend(WORK_PER_STEP * (last.depth * last.locals.len()) as u64);
 
             let new = kinds(&last).into_iter().filter(|kind| !self.kinds.contains_key(kind));

@@ -4,10 +4,10 @@
 use super::{Judge, evaluated};
 use crate::fault::Fault;
 use crate::joint::Trouble;
+use crate::random::Random;
 use crate::run::rules;
 use crate::step::{Setting, Stepper};
 use crate::text::Facts;
-use crate::walk::Random;
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Datum, Pid};
 use std::collections::BTreeSet;

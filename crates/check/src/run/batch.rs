@@ -290,25 +290,32 @@ impl<'a> Batch<'a> {
         )
     }
 
+    /// The system of this size, from its initial states.
+    pub(super) fn setting<'b>(&'b self, size: &'b Size) -> Setting<'b> {
+        let Batch { machine, text, facts, .. } = *self;
+        let Size { n, parameters, phases, fault, bounds, requests } = size;
+        let (n, phases) = (*n, *phases);
+        Setting {
+            machine,
+            text,
+            facts,
+            n,
+            parameters,
+            phases,
+            fault,
+            bounds,
+            requests,
+            origin: None,
+        }
+    }
+
     pub(super) fn worker<'b>(
         &'b self,
         size: &'b Size,
         facts: &'b Facts,
     ) -> Result<Worker<'b>, CheckError> {
-        let Size { n, parameters, phases: explored, fault, bounds, requests } = size;
-        let (machine, text) = (self.machine, self.text);
-        let mut stepper = Stepper::new(Setting {
-            machine,
-            text,
-            facts,
-            n: *n,
-            parameters,
-            phases: *explored,
-            fault,
-            bounds,
-            requests,
-            origin: None,
-        });
+        let text = self.text;
+        let mut stepper = Stepper::new(Setting { facts, ..self.setting(size) });
         (stepper.signals, stepper.period) = (self.signals, self.period);
         Ok(Worker { stepper, judge: Judge::new(text), phases: phases(text)? })
     }

@@ -7,24 +7,28 @@ use super::batch::{Batch, Worker};
 use super::cases::Size;
 use super::shown::show_found;
 use super::{Monitor, Violation, facts, too_large};
-use crate::explore::{Reach, explore};
+use crate::explore::{Halt, Reach, explore};
 use crate::fault::signed::{Forger, knowledge};
 use crate::fault::with_byzantine;
+use crate::guided::{Due, Guide, Policy, Starts};
 use crate::options::{CheckError, Options, Values, requests};
-use crate::quorums::boundaries;
-use crate::walk::{Random, Walker};
-use crate::work::Meter;
+use crate::random::Random;
+use crate::step::Setting;
+use crate::work::{Meter, PER_SECOND};
 use heardof_core::Datum;
 use heardof_core::history::Calls;
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::system::SystemData;
+
+/// The most work for the random walks of one search.
+const WORK_FOR_WALKS: u64 = 5 * PER_SECOND;
 
 /// How a search visits states.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Method {
     /// Every state, breadth first.
     Exhaustive,
-    /// Random walks, until the monitor interrupts them or they find no new state.
+    /// Random walks, for a few seconds or until the monitor interrupts them.
     Walks,
 }
 
@@ -55,7 +59,7 @@ pub fn search_from(
     monitor: Monitor<'_>,
 ) -> Result<Onward, CheckError> {
     let (a, n) = (machine.algorithm(), state.now.len());
-    let (current, place) = (state.round / a.rounds.len(), state.round % a.rounds.len());
+    let current = state.round / a.rounds.len();
     let options =
         &Options { n: Some(n..=n), phases: Some(current + phases.max(1)), ..options.clone() };
     options.validate()?;
@@ -77,59 +81,72 @@ pub fn search_from(
         requests,
     };
     let batch = Batch::new(machine, &text, &facts, options, monitor.signals);
-    let Worker { mut stepper, mut judge, phases: rules } = batch.worker(&size, &facts)?;
-    stepper.set.origin = Some(state);
     let is_whole = earlier.len() == state.round && (state.round > 0 || state.now == state.first);
-    if let Some(clients) = stepper.clients.as_mut().filter(|_| is_whole) {
-        clients.resume(n, earlier);
-    }
-    let depth = phases.max(1) * a.rounds.len() - place;
-    let explored = match method {
-        Method::Exhaustive => {
-            let (rounds, states) = (state.round + depth, options.limit_states);
-            let reach = Reach {
-                rounds,
-                depth: Some(depth as u32),
-                states,
-                hurry: true,
-                goals_only: false,
-                budget: None,
-            };
-            explore(&mut stepper, &mut judge, &rules.any, &[], reach)
-        }
-        Method::Walks => {
-            let meter = Meter::new(u64::MAX);
-            let mut walker = Walker::new(
-                (&mut stepper, &mut judge, &rules.any),
-                &meter,
-                boundaries(&text, n),
-                false,
-            );
-            walker.explore(&[], &mut Random::new(phases as u64), u64::MAX)
-        }
+    let origin = (is_whole.then_some(earlier), state);
+    let onward = match method {
+        Method::Exhaustive => exhausted(batch, &size, origin),
+        Method::Walks => sampled(batch, &size, origin),
     };
-    let explored = explored.map_err(|halt| too_large(a, n, halt));
-    let shown = explored.and_then(|explored| {
-        let Some(explored) = explored else {
-            return Ok(Onward { violation: None, is_complete: false });
-        };
-        let violation = explored
-            .found
-            .first()
-            .map(|found| show_found(a, &mut stepper, &rules, &explored, found))
-            .transpose()?;
-        Ok(Onward {
-            is_complete: violation.is_none()
-                && method == Method::Exhaustive
-                && explored.depth < depth,
-            violation,
-        })
-    });
+
     // After a signal, steps are cut short, and the result means nothing.
-    monitor
-        .signals
-        .limit()
-        .map_or(shown, |limit| Err(too_large(a, n, crate::explore::Halt::Interrupted(limit))))
+    monitor.signals.limit().map_or(onward, |limit| Err(too_large(a, n, Halt::Interrupted(limit))))
+}
+
+/// A state, and the calls of all rounds before it if they are known.
+type Origin<'a> = (Option<&'a [Vec<Calls>]>, &'a SystemData);
+
+fn exhausted(
+    batch: Batch<'_>,
+    size: &Size,
+    (earlier, state): Origin<'_>,
+) -> Result<Onward, CheckError> {
+    let a = batch.machine.algorithm();
+    let Worker { mut stepper, mut judge, phases: rules } = batch.worker(size, batch.facts)?;
+    stepper.set.origin = Some(state);
+    if let Some((clients, earlier)) = stepper.clients.as_mut().zip(earlier) {
+        clients.resume(size.n, earlier);
+    }
+
+    let rounds = size.phases * a.rounds.len();
+    let depth = rounds - state.round;
+    let reach = Reach {
+        rounds,
+        depth: Some(depth as u32),
+        states: batch.options.limit_states,
+        hurry: true,
+        goals_only: false,
+        budget: None,
+    };
+    let explored = explore(&mut stepper, &mut judge, &rules.any, &[], reach);
+    let Some(explored) = explored.map_err(|halt| too_large(a, size.n, halt))? else {
+        return Ok(Onward { violation: None, is_complete: false });
+    };
+
+    let show = |found| show_found(a, &mut stepper, &rules, &explored, found);
+    let violation = explored.found.first().map(show).transpose()?;
+    Ok(Onward { is_complete: violation.is_none() && explored.depth < depth, violation })
+}
+
+fn sampled(
+    batch: Batch<'_>,
+    size: &Size,
+    (earlier, state): Origin<'_>,
+) -> Result<Onward, CheckError> {
+    let meter = Meter::new(u64::MAX);
+    let random = &mut Random::new(size.phases as u64);
+    let setting = Setting { origin: Some(state), ..batch.setting(size) };
+    let (due, starts) = (Due::of(batch.text, false), Starts::Origin(earlier));
+    let mut guide =
+        Guide::new((setting, &meter, batch.signals), &due, starts, Policy::Rare, random)?;
+
+    let found = guide.search(WORK_FOR_WALKS, random);
+    let mut violation = found.and_then(|(it, run)| Violation::of_sample(batch.machine, it, &run));
+
+    // The schedule of the coordinators also covers the phases before this run.
+    for system in violation.iter_mut().flat_map(|it| &mut it.run.path.states) {
+        system.parameters = state.parameters.clone();
+    }
+    Ok(Onward { violation, is_complete: false })
 }
 
 /// The messages with valid signatures that the adversary can forge in the round after `state`,

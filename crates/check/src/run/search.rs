@@ -9,7 +9,7 @@
 
 pub(super) mod advice;
 mod completion;
-mod guidance;
+mod episode;
 mod job;
 mod ladder;
 mod lanes;
@@ -19,9 +19,9 @@ pub(super) mod probes;
 mod sampler;
 mod schedule;
 pub mod survey;
+mod systems;
 mod track;
 pub mod trial;
-mod walks;
 mod weights;
 
 use super::assemble::engine_note;
@@ -75,7 +75,7 @@ pub struct Search<'a> {
 enum Strategies {
     /// Exhaustive levels of all sizes.
     Levels,
-    /// Also branching walks. That suits a budget of a second or less.
+    /// Also broad episodes. That suits a budget of a second or less.
     LevelsAndWalks,
     /// Also a deep track, and the other styles of episodes.
     All,
@@ -215,7 +215,7 @@ pub enum Origin {
     },
     /// An exhaustive check that only a search runs, or that it did not finish.
     Search,
-    /// A random walk.
+    /// A sampled run.
     Walk,
     /// A check of the size of the violation without liveness.
     Safety {
@@ -224,8 +224,6 @@ pub enum Origin {
         /// Whether it had one value instead of [`Options::values`].
         has_one_value: bool,
     },
-    /// A run with few deviations from a fault-free run.
-    Deviations,
 }
 
 /// Why a search ended.

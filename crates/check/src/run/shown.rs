@@ -2,17 +2,16 @@
 
 use super::lasso::{Lasso, lasso};
 use super::too_large;
-use crate::counterexample::{Counterexample, Labels, PanicCauses, Round};
+use crate::counterexample::{Counterexample, PanicCauses};
 use crate::error::is_panic;
 use crate::explore::{Broken, Explored, Found};
-use crate::guided::Breach;
 use crate::joint::Numbered;
 use crate::judge::evaluated;
 use crate::live::{Failed, Failure, Phases};
 use crate::options::CheckError;
 use crate::predicate::set_of;
 use crate::step::Stepper;
-use crate::violation::{Violation, ViolationKind};
+use crate::violation::{Breach, Violation, ViolationKind};
 use crate::waiting::Waiting;
 use heardof_core::history::Calls;
 use heardof_core::ir::adversary::{Extension, overwritten};
@@ -225,35 +224,45 @@ impl Violation {
 
         let start = SystemData { parameters, ..start.clone() };
         let mut shown = Counterexample::new(run.inputs.clone(), start);
-        for (acts, [before, after]) in run.acts.iter().zip(run.states.array_windows()) {
-            let active =
-                round::Round::after(machine, before).ok()?.active(&before.byzantine).ok()?;
-            let tossed = Pid::all(acts.len()).filter(|p| acts[p.index()].coin).collect();
-            let labels = Labels { good: false, tossed };
-            shown.push(Round { acts: acts.clone(), labels, active, after: after.now.clone() });
-        }
+        shown.append(machine, run, run.acts.len())?;
 
         let explanation = format!("`{property}` does not hold");
         Some(Violation::new(property.into(), ViolationKind::Property, explanation, shown))
     }
 
-    /// The violation that the guided sampler has found in `run`.
+    /// The violation that the sampler has found in `run`.
     pub(super) fn of_sample(machine: &dyn Machine, breach: Breach, run: &Run) -> Option<Violation> {
-        let mut run = Violation::of_run(machine, "", run)?.run;
-        let mut request = None;
+        let run = Violation::of_run(machine, "", run)?.run;
         let (property, kind, explanation) = match breach {
             Breach::Claim(spec) => broken_claim(machine, spec, None, &run),
             Breach::Undefined(spec, why) => broken_claim(machine, spec, Some(why), &run),
-            Breach::Panic(process, why, asked) => {
-                request = asked;
-                let round = run.rounds.len();
-                let explanation = format!("{process} has no next state in round {round}: {why}");
-                run.stuck = Some((process, why));
-                ("stuck".into(), ViolationKind::Stuck, explanation)
+            Breach::Panic(process, why, causes) => {
+                return Some(stuck_after(run, (process, why), causes));
             }
         };
-        Some(Violation { request, ..Violation::new(property, kind, explanation, run) })
+        Some(Violation::new(property, kind, explanation, run))
     }
+}
+
+/// The violation of a process that panics in the round after `run`.
+fn stuck_after(
+    mut run: Counterexample,
+    (process, why): (Pid, Stuck),
+    PanicCauses { forged, request }: PanicCauses,
+) -> Violation {
+    let mut explanation =
+        format!("{process} has no next state in round {}: {why}", run.end().round);
+    if !forged.is_empty() {
+        let forged = forged.iter().map(|(sender, message)| format!("{message} from {sender}"));
+        explanation +=
+            &format!(", after it received the forged {}", Vec::from_iter(forged).join(", "));
+    }
+    if let Some(request) = &request {
+        explanation += &format!(", on the request {request}");
+    }
+
+    run.stuck = Some((process, why));
+    Violation { request, ..Violation::new("stuck".into(), ViolationKind::Stuck, explanation, run) }
 }
 
 /// What an exploration found.
@@ -271,7 +280,6 @@ pub(super) fn show_found(
         }
         _ => None,
     };
-    let mut asked = None;
     let (property, kind, explanation) = match &found.what {
         Broken::Spec(spec) => {
             let panic = evaluated(stepper, *spec, (&row, next.as_deref()), &explored.firsts).err();
@@ -298,27 +306,14 @@ pub(super) fn show_found(
                 });
             }
             let rule = &phases.any[stepper.round(&row) % stepper.rounds];
-            let PanicCauses { forged, request } =
+            let mut causes =
                 stepper.stopping_causes(&row, &explored.firsts, rule, process).unwrap_or_default();
-            let forged: Vec<String> =
-                forged.iter().map(|(sender, message)| format!("{message} from {sender}")).collect();
-            let mut cause = if forged.is_empty() {
-                String::new()
-            } else {
-                format!(", after it received the forged {}", forged.join(", "))
-            };
             // The requests of an extension contain the choices of the adversary.
-            if let Some(request) = request.filter(|_| Extension::of(a).is_none()) {
-                cause += &format!(", on the request {request}");
-                asked = Some(request);
-            }
-            let explanation =
-                format!("{process} has no next state in round {}: {why}{cause}", run.end().round);
-            run.stuck = Some((process, why));
-            ("stuck".into(), ViolationKind::Stuck, explanation)
+            causes.request = causes.request.filter(|_| Extension::of(a).is_none());
+            return Ok(stuck_after(run, (process, why), causes));
         }
     };
-    Ok(Violation { request: asked, ..Violation::new(property, kind, explanation, run) })
+    Ok(Violation::new(property, kind, explanation, run))
 }
 
 /// The name, the kind and the explanation of a claim that is false at the end of `run`, or panics.

@@ -69,13 +69,6 @@ impl Stepper<'_> {
         self.situations.adversary.iter_mut().for_each(|adversary| adversary.is_sampled = true);
     }
 
-    /// Whether a message of the round that follows `row` may be late.
-    pub(crate) fn offers_late(&mut self, row: &[u32]) -> bool {
-        let mut inboxes =
-            |disturbance| self.inboxes(row, 0, disturbance).ok().map(|(at, _)| at.numbers);
-        inboxes(Disturbance::Any) != inboxes(Disturbance::Restarts)
-    }
-
     /// Runs `work` without late messages unless `is_late`. No verdict may rest on such steps.
     pub(crate) fn if_late<T>(&mut self, is_late: bool, work: impl FnOnce(&mut Self) -> T) -> T {
         self.situations.adversary.iter_mut().for_each(|it| it.is_punctual = !is_late);

@@ -37,17 +37,7 @@ pub(super) struct Tailored {
 
 impl Tailored {
     pub(super) fn new(set: &Setting<'_>) -> Tailored {
-        let rounds = set
-            .machine
-            .algorithm()
-            .rounds
-            .iter()
-            .filter(|_| set.facts.tailors && !set.fault.is_benign());
-        let sorts = rounds.map(|round| {
-            let mut sorts = Vec::from_iter(number_sorts(&round.message));
-            sorts.retain(|sort| set.facts.constants.is_numeric(sort));
-            set.facts.constants.can_vary(&round.message).then_some(sorts)
-        });
+        let sorts = (0..set.machine.algorithm().rounds.len()).map(|k| set.tailored_sorts(k));
         Tailored { sorts: sorts.collect(), ..Tailored::default() }
     }
 }
@@ -72,7 +62,9 @@ impl Stepper<'_> {
         // must depend neither on the senders nor on the numbers that this stepper gave to messages.
         let mut originals = forgeries.clone();
         originals.sort_by_key(|m| (s.incoming[p].contains(m), self.messages.value(m - 1)));
-        let key = (k, self.pool(sorts, p, s, local), originals);
+        let incoming = s.incoming[p].iter().filter(|m| **m > 0).map(|m| self.messages.value(m - 1));
+        let pool = self.set.tailoring_pool(sorts, s.round, self.locals.value(local), incoming);
+        let key = (k, pool, originals);
         self.signals.spend(CALL);
 
         let known = self.forgeries.tailored.by_pool.get(&key).cloned();
@@ -82,10 +74,42 @@ impl Stepper<'_> {
         self.forgeries.tailored.by_receiver.insert(receiver, tailored);
     }
 
-    fn pool(&self, sorts: &[Sort], p: usize, s: &Situation, local: u32) -> Pool {
-        let Setting { machine, facts, bounds, parameters, n, .. } = self.set;
+    fn variants(&mut self, k: usize, pool: &Pool, originals: &[u32]) -> Rc<[u32]> {
+        let originals: Vec<Datum> =
+            originals.iter().map(|m| self.messages.value(m - 1).clone()).collect();
+        let senders = self.set.fault.alter + self.set.fault.byzantine.count_ones() as usize;
+        let limit = MAX_TAILORED[senders.min(MAX_TAILORED.len()) - 1];
+
+        let all = self.set.tailored(k, pool, &originals, limit);
+        self.signals.spend(CALL * (originals.len() + 4 * all.len()) as u64);
+        all.into_iter().map(|message| self.messages.number(message) + 1).collect()
+    }
+}
+
+impl Setting<'_> {
+    /// The sorts of the numbers to vary in round `k` of the phase; `None` if nothing is tailored.
+    pub(crate) fn tailored_sorts(&self, k: usize) -> Option<Vec<Sort>> {
+        if !self.facts.tailors || self.fault.is_benign() {
+            return None;
+        }
+
+        let message = &self.machine.algorithm().rounds[k].message;
+        let mut sorts = Vec::from_iter(number_sorts(message));
+        sorts.retain(|sort| self.facts.constants.is_numeric(sort));
+        self.facts.constants.can_vary(message).then_some(sorts)
+    }
+
+    /// The numbers, lengths and collections that matter in this round to a receiver in `state`.
+    pub(crate) fn tailoring_pool<'d>(
+        &self,
+        sorts: &[Sort],
+        round: usize,
+        state: &Datum,
+        incoming: impl Iterator<Item = &'d Datum>,
+    ) -> Pool {
+        let Setting { machine, facts, bounds, parameters, n, .. } = *self;
         let a = machine.algorithm();
-        let message = &a.rounds[s.round % self.rounds].message;
+        let message = &a.rounds[round % a.rounds.len()].message;
         let collect = |numbers: &mut BTreeSet<i128>, value: &Datum, sort: &Sort| {
             visit(value, sort, &mut |part, sort| {
                 numbers.extend(number_of(part).filter(|_| facts.constants.is_numeric(sort)));
@@ -96,18 +120,18 @@ impl Stepper<'_> {
         // Only `centres` get neighbours.
         let mut centres = BTreeSet::new();
         let mut exact = BTreeSet::new();
-        if let Datum::Struct(_, _, values) = self.locals.value(local) {
+        if let Datum::Struct(_, _, values) = state {
             for (k, (value, field)) in values.iter().zip(&a.fields).enumerate() {
                 let is_centre = facts.forges_neighbours.get(k) == Some(&true);
                 collect(if is_centre { &mut centres } else { &mut exact }, value, &field.sort);
             }
         }
-        for m in s.incoming[p].iter().filter(|m| **m > 0) {
-            collect(&mut exact, self.messages.value(m - 1), message);
+        for value in incoming {
+            collect(&mut exact, value, message);
         }
         collect(&mut centres, schedule::given(parameters), schedule::given_sort(a));
         if facts.reads_time {
-            centres.extend([s.round as i128, (s.round / self.rounds) as i128]);
+            centres.extend([round as i128, (round / a.rounds.len()) as i128]);
         }
 
         // The largest numbers of a state are usually the current ones.
@@ -122,7 +146,7 @@ impl Stepper<'_> {
 
         // A collection that the receiver holds, such as its log, is forged as a whole.
         let mut held = vec![];
-        visit(self.locals.value(local), &a.state, &mut |part, sort| {
+        visit(state, &a.state, &mut |part, sort| {
             if matches!(sort, Sort::Set(_) | Sort::Map(..)) && message.any(&|other| other == sort) {
                 held.push((sort.clone(), part.clone()));
             }
@@ -142,11 +166,16 @@ impl Stepper<'_> {
         pool
     }
 
-    fn variants(&mut self, k: usize, pool: &Pool, originals: &[u32]) -> Rc<[u32]> {
-        let Setting { machine, fault, bounds, .. } = self.set;
+    /// About `limit` variants of `originals`, which are messages of round `k` of the phase.
+    pub(crate) fn tailored(
+        &self,
+        k: usize,
+        pool: &Pool,
+        originals: &[Datum],
+        limit: usize,
+    ) -> Vec<Datum> {
+        let Setting { machine, fault, bounds, .. } = *self;
         let sort = &machine.algorithm().rounds[k].message;
-        let originals: Vec<Datum> =
-            originals.iter().map(|m| self.messages.value(m - 1).clone()).collect();
 
         // The signatures of the originals are valid, and a Byzantine process signs anything.
         let claims: BTreeSet<Claim<'_>> = originals.iter().flat_map(Claim::all_in).collect();
@@ -161,10 +190,7 @@ impl Stepper<'_> {
         let mut all = if sort.has_text_or_map() { samples(sort, bounds, 0) } else { vec![] };
         all.retain(|message| is_valid(message) && !originals.contains(message));
 
-        let senders = fault.alter + fault.byzantine.count_ones() as usize;
-        let limit = MAX_TAILORED[senders.min(MAX_TAILORED.len()) - 1];
-        all.extend(pool.variants(&[&all[..], &originals].concat(), sort, limit, &is_valid));
-        self.signals.spend(CALL * (originals.len() + 4 * all.len()) as u64);
-        all.into_iter().map(|message| self.messages.number(message) + 1).collect()
+        all.extend(pool.variants(&[&all[..], originals].concat(), sort, limit, &is_valid));
+        all
     }
 }

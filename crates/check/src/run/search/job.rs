@@ -2,16 +2,15 @@
 //!
 //! Example: "five phases with n = 3 and one value, given up after eight seconds of work".
 
-use super::guidance;
+use super::episode::{Episode, episode};
 use super::ladder::Depth;
 use super::level::{Level, level};
 use super::sampler::Sample;
 use super::track::Extent;
-use super::walks::{Episode, Style, episode};
 use crate::options::{CheckError, Options};
+use crate::random::Random;
 use crate::run::Monitor;
 use crate::run::batch::Batch;
-use crate::walk::Random;
 
 #[derive(Clone, Copy)]
 pub(super) enum Job {
@@ -67,13 +66,7 @@ impl Attempt {
 pub(super) fn run_sample(batch: Batch<'_>, sample: Sample) -> Result<Episode, CheckError> {
     let Sample { n, phases, quota, style, seed } = sample;
     let random = &mut Random::new(seed);
-    let episode = match style {
-        Style::Guided | Style::Decisions => {
-            guidance::episode(batch, (n, phases), style, quota, random)?
-        }
-        _ => episode(batch, n, phases, quota, style, random)?,
-    };
-    let episode = episode.unwrap_or_default();
+    let episode = episode(batch, (n, phases), style, quota, random)?.unwrap_or_default();
     // An episode without a system costs its quota too, so that the search ends.
     Ok(Episode { work: episode.work.max(quota), ..episode })
 }

@@ -12,7 +12,7 @@ pub(super) enum Lane {
     Broad,
     /// The levels of the deep track.
     Deep,
-    /// Walks, and runs with few deviations.
+    /// Episodes of the sampler.
     Samples,
 }
 

@@ -178,7 +178,7 @@ fn repeat(
     if !schedule.violations.is_empty() {
         main.violations.clone_from(&schedule.violations);
         main.origin = match schedule.origin {
-            sampled @ (Origin::Walk | Origin::Deviations) => sampled,
+            Origin::Walk => Origin::Walk,
             _ => Origin::Search,
         };
     } else {

@@ -1,28 +1,28 @@
 //! Plans the parts of a search that are not exhaustive: which style and size come next, for how
 //! many phases and how much work.
 //!
-//! Example: for Raft, the order may be branching walks with n = 3, runs with few lost messages with
-//! n = 3, branching walks with n = 4, and steady walks with n = 3.
+//! Example: for Raft, the order may be a broad episode with n = 3, a deep one with n = 3, a broad one
+//! with n = 4, and a steady one with n = 3.
 
+use super::episode::{Episode, Style, has_events, has_handlers};
 use super::track::Track;
-use super::walks::{Episode, Style};
-use super::{Search, Strategies, Walked, guidance, weights};
+use super::{Search, Strategies, Walked, weights};
 use crate::counterexample::Counterexample;
+use crate::guided::Prices;
 use crate::quorums::tightest;
+use crate::random::Random;
 use crate::run::batch::Batch;
-use crate::walk::{Prices, Random};
 use crate::work::PER_SECOND;
 use heardof_core::ir::adversary::Extension;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-/// The least and the most work of an episode of walks.
+/// The least and the most work of a broad episode.
 pub(super) const MIN_QUOTA: u64 = PER_SECOND / 100;
 const MAX_QUOTA: u64 = PER_SECOND / 2;
 
-/// The same for the guided sampler, which gets further with each second of an episode until its
-/// archive is full.
-const GUIDED_QUOTAS: RangeInclusive<u64> = PER_SECOND / 10..=30 * PER_SECOND;
+/// The same for a deep one, which gets further with each second until its archive is full.
+const DEEP_QUOTAS: RangeInclusive<u64> = PER_SECOND / 10..=30 * PER_SECOND;
 
 /// The work of an episode with few decisions. A longer one only widens its levels.
 const DECISIONS_QUOTA: u64 = 2 * PER_SECOND / 5;
@@ -30,8 +30,8 @@ const DECISIONS_QUOTA: u64 = 2 * PER_SECOND / 5;
 /// A search with more work has enough for the smallest sizes.
 const LONG_SEARCH: u64 = 60 * PER_SECOND;
 
-/// The rounds of its runs, or the phases if that is more.
-const GUIDED_LENGTHS: [(usize, usize); 3] = [(56, 8), (60, 12), (64, 16)];
+/// The rounds of a deep run, or the phases if that is more.
+const DEEP_LENGTHS: [(usize, usize); 3] = [(56, 8), (60, 12), (64, 16)];
 
 /// The most work for one value of the weights.
 const MAX_WEIGHTED_QUOTA: u64 = PER_SECOND / 50;
@@ -85,7 +85,7 @@ impl Sampler {
         let weighted = weights::importance(batch);
         let timeouts = batch.facts.constants.quotients(&LONG_TIMEOUTS);
         let is_disturbed = Extension::of(batch.machine.algorithm()).is_some();
-        let has_handlers = guidance::has_handlers(batch);
+        let has_handlers = has_handlers(batch);
 
         let mut sites = vec![];
         let roles = &batch.facts.sizes;
@@ -102,7 +102,7 @@ impl Sampler {
                 _ => 3,
             };
             let Some(deep) = deep else {
-                add(Style::Branching, usual);
+                add(Style::Broad, usual);
                 continue;
             };
 
@@ -113,7 +113,7 @@ impl Sampler {
                 Some(2) => 1,
                 _ => 0,
             };
-            let branching = if n < deep && !is_typical { usual + 2 } else { 3 * usual + 4 * focus };
+            let broad = if n < deep && !is_typical { usual + 2 } else { 3 * usual + 4 * focus };
             if has_handlers {
                 // Two more processes tolerate one more fault, and take far longer to sample.
                 let size = match n.checked_sub(deep) {
@@ -127,23 +127,23 @@ impl Sampler {
                     _ => u64::from((2..deep).contains(&n)),
                 };
                 let scale = if timeouts.is_empty() { 128 } else { 32 };
-                add(Style::Guided, size * scale);
+                add(Style::Deep, size * scale);
                 add(Style::Decisions, if n == deep { 16 * scale } else { 0 });
-                add(Style::Branching, usual);
+                add(Style::Broad, usual);
             } else {
-                add(Style::Guided, if guidance::is_useful(batch) { 3 * focus } else { 0 });
-                add(Style::Branching, branching);
+                add(Style::Deep, focus * if has_events(batch) { 8 } else { 3 });
+                add(
+                    Style::Deviations(Prices::FEW_EVENTS),
+                    focus * if has_events(batch) { 6 } else { 1 },
+                );
+                add(
+                    Style::Deviations(Prices::FEW_NUMBERS),
+                    if is_disturbed { 12 * focus } else { 0 },
+                );
+                add(Style::Broad, broad);
             }
             add(Style::Steady, 2 + focus * if timeouts.is_empty() { 2 } else { 8 });
             add(Style::Weighted, weighted * focus.min(8));
-            if has_handlers {
-                continue;
-            }
-
-            Prices::ALL.into_iter().for_each(|prices| add(Style::Deviating(prices), 2 * focus));
-            if is_disturbed {
-                add(Style::Deviating(Prices::FREE), 16 * focus);
-            }
         }
         sites.retain(|site| site.weight > 0);
 
@@ -164,14 +164,25 @@ impl Sampler {
     pub(super) fn next(&mut self, tracks: &[Track], available: u64) -> Option<Sample> {
         let of_size = |n| tracks.iter().filter(move |track| track.n == n);
         let is_open = |n| !of_size(n).any(|track| track.is_full() && track.ladder.is_closed());
-        let total: u64 = self.sites.iter().map(|site| site.weight).sum();
+        let open = || self.sites.iter().filter(|site| is_open(site.n));
+        let total: u64 = open().map(|site| site.weight).sum();
+        let planned: u64 = open().map(|site| site.planned).sum();
         let open = self.sites.iter_mut().filter(|site| available >= MIN_QUOTA && is_open(site.n));
-        let site = open.min_by_key(|site| (site.planned + site.quota() / 2) / site.weight)?;
+        let site =
+            open.min_by_key(|site| (site.planned + site.quota().min(MAX_QUOTA) / 2) / site.weight)?;
 
-        // The last episodes of one site must leave the others their shares.
-        let share = (u128::from(available) * u128::from(site.weight) / u128::from(total)) as u64;
-        let most = if site.style.is_guided() { share.max(MIN_QUOTA) } else { available };
-        let quota = site.quota().min(most);
+        // A long episode must leave the other sites their shares. It takes all of its own if the rest
+        // would be too little for another one, because each episode starts anew.
+        let mut quota = site.quota().min(available);
+        if matches!(site.style, Style::Deep | Style::Deviations(_)) {
+            let share = (u128::from(available + planned) * u128::from(site.weight)
+                / u128::from(total)) as u64;
+            let left = share
+                .saturating_sub(site.planned)
+                .max(site.planned / 4)
+                .clamp(MIN_QUOTA, available);
+            quota = if left < 2 * quota { left } else { quota };
+        }
         site.planned += quota;
 
         let exhausted = of_size(site.n).find(|track| track.is_full())?.ladder.phases();
@@ -184,13 +195,12 @@ impl Sampler {
                 long + phases * if k < 8 { 5 } else { 12 } / 4
             }
             (Style::Steady, _) => exhausted + self.random.pick(&STEADY_PHASES),
-            (Style::Guided | Style::Decisions, _) => {
-                let (rounds, phases) = *self.random.pick(&GUIDED_LENGTHS);
+            (Style::Deep | Style::Decisions | Style::Deviations(_), _) => {
+                let (rounds, phases) = *self.random.pick(&DEEP_LENGTHS);
                 exhausted + phases.max(rounds / self.rounds)
             }
             // Exhaustive levels have not seen these parameters.
             (Style::Weighted, k) => [1, 2, 2, 3, long][k / 2],
-            (Style::Deviating(_), k) => exhausted + [long / 2, long][k % 2],
             (_, 0..=4) => exhausted + 1 + self.random.below(3),
             (_, 5..=8) => exhausted + long,
             _ => exhausted + 8 * long,
@@ -216,7 +226,7 @@ impl Sampler {
             }
         }
 
-        if let Style::Deviating(_) = sample.style {
+        if let Style::Deviations(_) = sample.style {
             self.deviating_states += episode.walks;
         } else if let Some(walked) = self.walked.iter_mut().find(|walked| walked.n == sample.n) {
             walked.runs += episode.walks;
@@ -229,13 +239,13 @@ impl Site {
     /// The work for its next episode.
     fn quota(&self) -> u64 {
         match self.style {
-            // A longer episode repeats a shorter one, so the quota grows fast.
-            Style::Deviating(_) => self.planned.saturating_mul(4).max(2 * MIN_QUOTA),
             Style::Weighted => (self.planned / 8).clamp(MIN_QUOTA, MAX_WEIGHTED_QUOTA),
             Style::Steady => (self.planned / 16).clamp(2 * MIN_QUOTA, MAX_QUOTA),
             Style::Decisions => DECISIONS_QUOTA,
-            Style::Guided => (8 * self.planned).clamp(*GUIDED_QUOTAS.start(), *GUIDED_QUOTAS.end()),
-            Style::Branching | Style::Enduring(_) => (self.planned / 2).clamp(MIN_QUOTA, MAX_QUOTA),
+            Style::Deep | Style::Deviations(_) => {
+                (8 * self.planned).clamp(*DEEP_QUOTAS.start(), *DEEP_QUOTAS.end())
+            }
+            Style::Broad | Style::Enduring(_) => (self.planned / 2).clamp(MIN_QUOTA, MAX_QUOTA),
         }
     }
 }

@@ -6,6 +6,7 @@
 //! Example: for Raft the order may be n = 1..3 with two phases, the safety of n = 3 with one to five
 //! phases, walks, n = 4 with two phases, walks, the safety of n = 3 with six.
 
+use super::episode::{Episode, Style, has_events, has_handlers};
 use super::job::{Attempt, Done, Job, run_sample};
 use super::ladder::{Depth, GROWTH, Plan};
 use super::lanes::{Lane, Lanes, MANY_PHASES};
@@ -13,8 +14,7 @@ use super::level::{Level, foldable};
 use super::pool::{Pool, Ticket, with_pool};
 use super::sampler::{MIN_QUOTA, Sample, Sampler};
 use super::track::{Extent, Track, tracks};
-use super::walks::{Episode, Style};
-use super::{End, Event, Origin, Search, Strategies, guidance};
+use super::{End, Event, Origin, Search, Strategies};
 use crate::limits::{Cause, Signals};
 use crate::options::CheckError;
 use crate::run::batch::Batch;
@@ -87,9 +87,9 @@ impl<'a> Schedule<'a> {
         search: Search<'a>,
     ) -> Result<Schedule<'a>, CheckError> {
         let tracks = tracks(batch, search)?;
-        let is_fed = guidance::is_useful(batch) && !search.is_probe;
+        let is_fed = has_events(batch) && !search.is_probe;
         let search = Search { samplers: if is_fed { search.samplers } else { 1 }, ..search };
-        let has_handlers = search.strategies == Strategies::All && guidance::has_handlers(batch);
+        let has_handlers = search.strategies == Strategies::All && has_handlers(batch);
         Ok(Schedule {
             batch,
             monitor,
@@ -120,10 +120,7 @@ impl<'a> Schedule<'a> {
             Some(Done::Level(attempt, level)) => self.refine(attempt, *level)?,
             Some(Done::Sample(sample, episode)) => {
                 self.add_episode(sample, episode);
-                self.origin = match sample.style {
-                    Style::Deviating(_) => Origin::Deviations,
-                    _ => Origin::Walk,
-                };
+                self.origin = Origin::Walk;
                 self.shorten(sample.style)?;
             }
             None => {}
@@ -576,12 +573,11 @@ impl<'a> Schedule<'a> {
         let (style, parts) = match style {
             Style::Weighted => (style, 32),
             Style::Steady => (style, 4),
-            Style::Guided | Style::Decisions => (style, 2),
-            _ => (Style::Branching, 4),
+            Style::Deep | Style::Decisions => (style, 2),
+            Style::Broad | Style::Deviations(_) | Style::Enduring(_) => (Style::Broad, 4),
         };
         while self.spent() < until && !self.batch.signals.stopped() {
             let run = &self.violations[0].run;
-            let size = (run.n, run.rounds.len());
             let found = run.rounds.len().div_ceil(rounds);
             let smaller = |track: &Track| {
                 let phases = if track.n == run.n { found.saturating_sub(1) } else { found };
@@ -600,11 +596,6 @@ impl<'a> Schedule<'a> {
             let episode = run_sample(self.batch, sample)?;
             self.lanes.finish(Lane::Samples, 0, episode.work);
             self.add_episode(sample, episode);
-
-            let run = &self.violations[0].run;
-            if (run.n, run.rounds.len()) < size {
-                self.origin = Origin::Walk;
-            }
         }
         Ok(())
     }

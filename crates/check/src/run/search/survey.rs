@@ -4,23 +4,23 @@
 //! Example: for Raft it shows every step of three phases with three processes, and samples longer
 //! runs with up to five.
 
-pub use crate::walk::{Collector, Interest, LocalSetup, LocalStep};
+pub use crate::survey::{Collector, Interest, LocalSetup, LocalStep};
 
-use super::guidance;
-use super::walks::{Style, system};
+use super::episode::guide;
+use super::systems::{Numbers, system};
 use crate::coordinators::explored_machine;
 use crate::counterexample::Counterexample;
 use crate::domain::Widened;
 use crate::explore::Halt;
-use crate::guided::{Due, Variety};
+use crate::guided::{Due, Policy, Variety};
 use crate::limits::Signals;
 use crate::options::{CheckError, Options, Values};
-use crate::quorums::boundaries;
+use crate::random::Random;
 use crate::run::batch::{Batch, Worker};
-use crate::run::cases::{Size, admissible, cases, input_values};
+use crate::run::cases::{Size, admissible, cases};
 use crate::run::{facts, too_large};
+use crate::survey::{SEQUEL_PHASES, Stage, Surveyor};
 use crate::violation::Violation;
-use crate::walk::{Random, Surveyor, Walker, inputs};
 use crate::work::{Meter, Metered, PER_SECOND};
 use heardof_core::machine::{Interpreted, Machine};
 use std::time::Duration;
@@ -36,9 +36,6 @@ const SAMPLED_LENGTH: (usize, usize) = (32, 6);
 
 /// So often the sampled runs of a system double.
 const MAX_DOUBLINGS: u64 = 8;
-
-/// An episode divides its work among so many inputs.
-const INPUTS_PER_EPISODE: u64 = 6;
 
 /// The work for preparing a system or its first state.
 const WORK_PER_START: u64 = PER_SECOND / 20_000;
@@ -123,7 +120,7 @@ pub fn sample(
     let facts = facts(machine, options);
     let text = Interpreted::of(machine);
     let batch = Batch::new(machine, &text, &facts, options, Signals::default());
-    if !guidance::can_sample(batch) {
+    if machine.algorithm().faults.is_some() {
         return Ok(());
     }
 
@@ -137,18 +134,18 @@ pub fn sample(
     for cycle in 2..u64::MAX {
         for (n, weight) in &sizes {
             let runs = weight << cycle.min(MAX_DOUBLINGS);
-            let Some(size) = system(batch, *n, phases, Style::Guided, random)? else { continue };
+            let Some(size) = system(batch, *n, phases, Numbers::Enumerated, random)? else {
+                continue;
+            };
             let parts = (&size, &Due::default(), &Meter::new(u64::MAX));
-            let goes_on =
-                guidance::with_guide(batch, parts, random, |mut guide, inputs, random| {
-                    (0..runs).all(|_| {
-                        let run = variety.run(&mut guide, inputs, random);
-                        let shown = run.and_then(|run| Violation::of_run(machine, "", &run));
-                        test(shown.map(|it| it.run).as_ref())
-                    })
-                })?;
-            if goes_on == Some(false) {
-                return Ok(());
+            let Some(mut guide) = guide(&batch, parts, Policy::Rare, random)? else { continue };
+
+            for _ in 0..runs {
+                let run = variety.run(&mut guide, random);
+                let shown = run.and_then(|run| Violation::of_run(machine, "", &run));
+                if !test(shown.map(|it| it.run).as_ref()) {
+                    return Ok(());
+                }
             }
         }
         if !test(None) {
@@ -213,12 +210,12 @@ impl Survey<'_> {
         // Later parameters and systems usually have more faults, and the budget may end early.
         for parameters in admissible(machine, facts, options, n)?.iter().rev() {
             for case in cases(machine, facts, options, n, parameters)?.iter().rev() {
-                with_walker(batch, &case.size, meter, &mut |walker| {
+                with_stage(batch, (&case.size, Policy::Rare), meter, &mut |stage| {
                     for inputs in case.inputs.iter() {
                         if meter.spend(WORK_PER_START) {
                             return Err(Halt::States(0));
                         }
-                        has_run |= self.surveyor.exhaust(walker, &inputs)?;
+                        has_run |= self.surveyor.exhaust(stage, &inputs)?;
                     }
                     Ok(())
                 })?;
@@ -272,31 +269,11 @@ impl Survey<'_> {
         (meter, quota): (&Meter, u64),
         rounds: &mut usize,
     ) -> Result<(), CheckError> {
-        let size = system(batch, n, phases, Style::Branching, &mut self.surveyor.random)?;
+        let size = system(batch, n, phases, Numbers::Enumerated, &mut self.surveyor.random)?;
         let Some(size) = size else { return Ok(()) };
-        let values = input_values(batch.machine, batch.facts, &size.bounds)?;
-        let quorums = boundaries(batch.text, n);
-        let share = if values.len() == 1 { quota } else { quota / INPUTS_PER_EPISODE };
-
-        with_walker(batch, &size, meter, &mut |walker| {
-            walker.sample_late_messages();
-            walker.has_steady_walks = phases > MAX_EXHAUSTED_PHASES;
-
-            let mut fruitless = 0;
-            while meter.spent() < quota && fruitless < INPUTS_PER_EPISODE {
-                meter.spend(WORK_PER_START);
-                let random = &mut self.surveyor.random;
-                let inputs = inputs(&values, n, size.fault.byzantine, &quorums, random);
-                let known = self.surveyor.steps();
-                let walks = walker.walks;
-
-                let result =
-                    self.surveyor.sample(walker, &inputs, quota.min(meter.spent() + share));
-                *rounds = walker.depth.max(*rounds);
-                result?;
-                fruitless += u64::from(walker.walks > walks && self.surveyor.steps() == known);
-            }
-            Ok(())
+        let policy = if phases > MAX_EXHAUSTED_PHASES { Policy::Steady } else { Policy::Rare };
+        with_stage(batch, (&size, policy), meter, &mut |stage| {
+            self.surveyor.sample(stage, quota, rounds)
         })
     }
 
@@ -309,11 +286,11 @@ impl Survey<'_> {
     }
 }
 
-fn with_walker(
+fn with_stage(
     batch: Batch<'_>,
-    size: &Size,
+    (size, policy): (&Size, Policy),
     meter: &Meter,
-    work: &mut dyn FnMut(&mut Walker<'_, '_>) -> Result<(), Halt>,
+    work: &mut dyn FnMut(&mut Stage<'_, '_, '_>) -> Result<(), Halt>,
 ) -> Result<(), CheckError> {
     let machine = &Metered::new(batch.machine, batch.text, size.n, meter);
     let signals = Signals { meter: Some(meter), ..batch.signals };
@@ -321,7 +298,13 @@ fn with_walker(
     meter.spend(WORK_PER_START);
 
     let Worker { mut stepper, mut judge, phases } = metered.worker(size, batch.facts)?;
-    let parts = (&mut stepper, &mut judge, &phases.any[..]);
-    let mut walker = Walker::without_claims(parts, meter, boundaries(batch.text, size.n));
-    work(&mut walker).map_err(|halt| too_large(machine.algorithm(), size.n, halt))
+    // The sampler counts its own work.
+    let (unmetered, longer) =
+        (Batch { signals, ..batch }, Size { phases: size.phases + SEQUEL_PHASES, ..size.clone() });
+    let guide = guide(&unmetered, (&longer, &Due::default(), meter), policy, &mut Random::new(0))?;
+    let Some(guide) = guide else { return Ok(()) };
+
+    let mut stage =
+        Stage { stepper: &mut stepper, judge: &mut judge, rules: &phases.any, meter, guide };
+    work(&mut stage).map_err(|halt| too_large(machine.algorithm(), size.n, halt))
 }

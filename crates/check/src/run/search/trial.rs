@@ -6,20 +6,21 @@
 //! Example: a time-out that doubles while a process is missing overflows in the 64th round of one of
 //! the long runs.
 
+use super::episode::{Style, episode};
 use super::schedule::Schedule;
-use super::walks::{Style, episode};
 use super::{MAX_ADDED_N, Search, Strategies, search_batch};
 use crate::ViolationKind;
 use crate::coordinators::explored_machine;
 use crate::domain::Widened;
+use crate::guided::Regime;
 use crate::options::{CheckError, Options, Values};
+use crate::random::Random;
 use crate::requirement::{Reason, Status};
 use crate::run::batch::Batch;
 use crate::run::cases::admissible;
 use crate::run::{Monitor, facts};
 use crate::text::Facts;
 use crate::violation::Violation;
-use crate::walk::{Random, Regime};
 use heardof_core::Datum;
 use heardof_core::ir::adversary::given_request;
 use heardof_core::ir::schedule::given_sort;
@@ -183,7 +184,7 @@ impl Tried {
         for (n, attempt) in attempts {
             let values = if attempt % 2 == 0 { options.values } else { Values::N };
             let batch = Batch { options: &Options { values, ..options.clone() }, ..batch };
-            let episode = episode(batch, n, phases, work, Style::Enduring(regime), &mut random)?;
+            let episode = episode(batch, (n, phases), Style::Enduring(regime), work, &mut random)?;
             let episode = episode.unwrap_or_default();
 
             work = work.saturating_sub(episode.work.max(search.work / MAX_ATTEMPTS));

@@ -6,8 +6,8 @@
 
 use crate::domain::{number_of, replaced};
 use crate::options::{is_admissible, open_fields};
+use crate::random::Random;
 use crate::run::batch::Batch;
-use crate::walk::Random;
 use heardof_core::ir::schedule;
 use heardof_core::{Datum, Sort};
 

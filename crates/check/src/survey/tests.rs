@@ -1,8 +1,7 @@
-//! Walks take exactly the steps of the exhaustive engine, under every kind of predicate and fault.
+//! Moves take exactly the steps of the exhaustive engine, under every kind of predicate and fault.
 
 use super::*;
 use crate::options::Options;
-use crate::quorums::boundaries;
 use crate::run::cases::{admissible, cases};
 use crate::run::{facts, phases};
 use crate::step::Setting;
@@ -42,7 +41,7 @@ fn read(source: &str) -> Interpreted {
 }
 
 #[test]
-fn the_steps_of_walks_are_the_successors_of_the_exhaustive_search() {
+fn the_steps_of_moves_are_the_successors_of_the_exhaustive_search() {
     let (options, mut random) = (Options { reduce: false, ..Options::default() }, Random::new(0));
     for (source, n) in SOURCES {
         let text = read(source);
@@ -65,8 +64,7 @@ fn the_steps_of_walks_are_the_successors_of_the_exhaustive_search() {
             requests,
             origin: None,
         };
-        let (mut stepper, mut adversary) =
-            (Stepper::new(set), Adversary::new(n, boundaries(&text, n)));
+        let mut stepper = Stepper::new(set);
         let rounds = size.phases * rules.len();
         let reach = Reach {
             rounds,
@@ -88,7 +86,7 @@ fn the_steps_of_walks_are_the_successors_of_the_exhaustive_search() {
                     _ = expected.insert(next.to_vec())
                 })
                 .expect(source);
-            // Arbitrary moves are what shrinking tries, and most of them violate the predicates.
+            // Most arbitrary moves violate the predicates.
             for proposal in 0..PROPOSALS {
                 let arbitrary = |_| round::Act {
                     mask: random.below(1 << n) as u64,
@@ -97,10 +95,16 @@ fn the_steps_of_walks_are_the_successors_of_the_exhaustive_search() {
                     local: 0,
                 };
                 let arbitrary = Move { acts: (0..n).map(arbitrary).collect(), way: proposal };
-                for chosen in adversary
-                    .propose(&mut stepper, &row, &first.firsts, rule, 0, &mut random)
-                    .into_iter()
-                    .chain([arbitrary])
+                let (s, _) =
+                    stepper.situation(&row, proposal, rule.rule.disturbance).expect(source);
+                let acts = round::random_acts(
+                    &mut stepper,
+                    (&row, &first.firsts),
+                    (&s, rule),
+                    &mut random,
+                );
+                for chosen in
+                    acts.map(|acts| Move { acts, way: proposal }).into_iter().chain([arbitrary])
                 {
                     taken.extend(
                         round::take(&mut stepper, &row, &first.firsts, rule, &chosen)

@@ -1,4 +1,4 @@
-//! The seeded generator of random walks.
+//! The seeded generator of samples.
 //!
 //! Example: `Random::new(7).below(6)` is the same number on every machine.
 

@@ -4,25 +4,37 @@
 //! Example: a collector wants the step in which a candidate hears exactly one vote. It gets the run
 //! to that state, a round with that mailbox, and two random phases in which the effect can show.
 
-use super::adversary::ATTEMPTS;
-use super::round::{self, Act, Move};
-use super::shapes::Shapes;
-use super::{MAX_FRUITLESS_WALKS, Random, Step, Tree, Walker};
-use crate::counterexample::{Counterexample, Round, Way};
-use crate::explore::{Explored, Halt};
+mod round;
+#[cfg(test)]
+mod tests;
+
+use crate::counterexample::{Counterexample, Way};
+use crate::explore::{Explored, Halt, Reach, explore};
 use crate::fault::{Heard, subsets};
+use crate::guided::Guide;
 use crate::hash::{FastMap, members};
-use crate::step::{Draw, Situation, Viewed};
-use crate::work::{self, evaluation};
+use crate::joint::Numbered;
+use crate::judge::Judge;
+use crate::random::Random;
+use crate::step::{Draw, Situation, Stepper, Viewed};
+use crate::work::{self, Meter, evaluation};
 use heardof_core::ir::adversary::Choices;
 use heardof_core::ir::schedule;
+use heardof_core::round::Run;
 use heardof_core::{Datum, Mailbox, Pid};
+use round::{Act, Move};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// A run goes on for so many phases after the step that it was built for.
-const SEQUEL_PHASES: usize = 2;
+pub(crate) const SEQUEL_PHASES: usize = 2;
 
-/// In a state of a walk, a process tries so many heard-of sets, and as many mailboxes for each.
+/// After so many sampled runs without a new state, a system is given up.
+const MAX_FRUITLESS_RUNS: u32 = 200;
+
+/// The random rounds that are tried around a step.
+const RANDOM_COMPLETIONS: usize = 6;
+
+/// In a sampled state, a process tries so many heard-of sets, and as many mailboxes for each.
 const SAMPLES: usize = 2;
 
 /// What one process is given in one round.
@@ -96,14 +108,32 @@ pub(crate) struct Surveyor<'c> {
     pub(crate) random: Random,
 }
 
+/// One system, on the stepper and on the sampler.
+pub(crate) struct Stage<'s, 'm, 'g> {
+    pub(crate) stepper: &'s mut Stepper<'m>,
+    pub(crate) judge: &'s mut Judge<'m>,
+    pub(crate) rules: &'s [Numbered],
+    pub(crate) meter: &'s Meter,
+    /// Its runs may have [`SEQUEL_PHASES`] more than the stepper's.
+    pub(crate) guide: Guide<'g>,
+}
+
 /// A state whose steps are shown.
 #[derive(Clone, Copy)]
 struct Site<'a> {
-    explored: &'a Explored,
-    /// The edges of a [`Tree`]. Without them the search is exhaustive, and so are the steps.
-    edges: Option<&'a [(usize, Move)]>,
-    state: usize,
+    row: &'a [u32],
+    firsts: &'a [u32],
+    inputs: &'a [Datum],
     depth: usize,
+    source: Source<'a>,
+}
+
+#[derive(Clone, Copy)]
+enum Source<'a> {
+    /// It has this number in an exhaustive search. All its steps are shown.
+    Explored(&'a Explored, usize),
+    /// It is in this run. Some of its steps are shown.
+    Sampled(&'a Run),
 }
 
 /// A process that hears `mask`, of it `safe` as sent, in one situation of a state.
@@ -135,57 +165,77 @@ impl<'c> Surveyor<'c> {
     /// Shows every step of every run from `inputs`, breadth first. Returns whether there is a run.
     pub(crate) fn exhaust(
         &mut self,
-        walker: &mut Walker<'_, '_>,
+        stage: &mut Stage<'_, '_, '_>,
         inputs: &[Datum],
     ) -> Result<bool, Halt> {
-        let Some(mut explored) = walker.start(inputs)? else { return Ok(false) };
+        let horizon = stage.stepper.set.phases * stage.stepper.rounds;
+        let first = Reach {
+            rounds: horizon,
+            depth: Some(0),
+            states: u64::MAX,
+            hurry: true,
+            goals_only: true,
+            budget: None,
+        };
+        let Some(mut explored) = explore(stage.stepper, stage.judge, stage.rules, inputs, first)?
+        else {
+            return Ok(false);
+        };
         let mut inboxes = FastMap::default();
         let mut layer = 0..1;
 
-        for depth in 0..walker.horizon {
+        for depth in 0..horizon {
             for state in layer.clone() {
-                let site = Site { explored: &explored, edges: None, state, depth };
-                self.visit(walker, site, &mut inboxes)?;
+                let (row, source) =
+                    (explored.states.row(state), Source::Explored(&explored, state));
+                let site = Site { row, firsts: &explored.firsts, inputs, depth, source };
+                self.visit(stage, site, &mut inboxes)?;
             }
-            if depth + 1 == walker.horizon {
+            if depth + 1 == horizon {
                 break;
             }
 
             for state in layer.clone() {
-                expand(walker, &mut explored, state)?;
+                expand(stage, &mut explored, state)?;
             }
             layer = layer.end..explored.states.len();
         }
         Ok(true)
     }
 
-    /// Shows some steps of each state of random walks from `inputs`, until the meter shows `until`.
+    /// Shows some steps of each state of sampled runs, until the meter shows `until`. It raises
+    /// `rounds` to the length of the longest run.
     pub(crate) fn sample(
         &mut self,
-        walker: &mut Walker<'_, '_>,
-        inputs: &[Datum],
+        stage: &mut Stage<'_, '_, '_>,
         until: u64,
+        rounds: &mut usize,
     ) -> Result<(), Halt> {
-        let Some(explored) = walker.start(inputs)? else { return Ok(()) };
-        let shapes = Shapes::new(walker.has_steady_walks);
-        let mut tree = Tree { explored, edges: vec![(0, Move::default())], shapes };
+        let horizon = stage.stepper.set.phases * stage.stepper.rounds;
+        stage.stepper.sample_late_messages();
         let mut inboxes = FastMap::default();
-        let mut visited = 0;
+        let mut visited = FastMap::default();
         let mut fruitless = 0;
 
-        while walker.meter.spent() < until && fruitless < MAX_FRUITLESS_WALKS {
-            // A walk that gets stuck just ends.
-            walker.walk(&mut tree, &mut self.random)?;
-            fruitless = if tree.edges.len() > visited { 0 } else { fruitless + 1 };
+        while stage.meter.spent() < until && fruitless < MAX_FRUITLESS_RUNS {
+            fruitless += 1;
+            let Some(run) = stage.guide.next_run(&mut self.random) else { continue };
+            *rounds = run.acts.len().min(horizon).max(*rounds);
 
-            for (state, &(depth, _)) in tree.edges.iter().enumerate().skip(visited) {
-                let edges = Some(&tree.edges[..]);
-                if depth < walker.horizon {
-                    let site = Site { explored: &tree.explored, edges, state, depth };
-                    self.visit(walker, site, &mut inboxes)?;
+            for (depth, system) in run.states.iter().enumerate().take(horizon) {
+                let Ok((row, firsts)) = stage.stepper.start_from(&[], Some(system)) else { break };
+                if visited.insert([&row[..], &firsts].concat(), ()).is_none() {
+                    fruitless = 0;
+                    let site = Site {
+                        row: &row,
+                        firsts: &firsts,
+                        inputs: &run.inputs,
+                        depth,
+                        source: Source::Sampled(&run),
+                    };
+                    self.visit(stage, site, &mut inboxes)?;
                 }
             }
-            visited = tree.edges.len();
         }
         Ok(())
     }
@@ -193,18 +243,18 @@ impl<'c> Surveyor<'c> {
     /// `inboxes` counts how often a process has been in the same state with the same messages.
     fn visit(
         &mut self,
-        walker: &mut Walker<'_, '_>,
+        stage: &mut Stage<'_, '_, '_>,
         site: Site<'_>,
         inboxes: &mut FastMap<[u64; 7], u32>,
     ) -> Result<(), Halt> {
-        let row = site.explored.states.row(site.state);
-        let rule = &walker.rules[site.depth % walker.rules.len()].rule;
-        let is_sampled = site.edges.is_some();
+        let row = site.row;
+        let rule = &stage.rules[site.depth % stage.rules.len()].rule;
+        let is_sampled = matches!(site.source, Source::Sampled(_));
         let first = if is_sampled { self.random.below(u32::MAX as usize) } else { 0 };
 
         for way in first.. {
-            Halt::poll(walker.stepper)?;
-            let (s, ways) = match walker.stepper.situation(row, way, rule.disturbance) {
+            Halt::poll(stage.stepper)?;
+            let (s, ways) = match stage.stepper.situation(row, way, rule.disturbance) {
                 Ok(found) => found,
                 Err(obstacle) => return Halt::unless_stuck(obstacle.into()).map(|_| ()),
             };
@@ -219,89 +269,98 @@ impl<'c> Surveyor<'c> {
                 let is_related = rule.reads_state || !rule.is_local();
                 let is_due = if is_sampled { visits.is_power_of_two() } else { *visits == 1 };
                 if is_due || is_related {
-                    self.visit_process(walker, Hearing { site, s: &s, way, p, mask: 0, safe: 0 })?;
+                    self.visit_process(stage, Hearing { site, s: &s, way, p, mask: 0, safe: 0 })?;
                 }
             }
             if is_sampled || way + 1 >= ways {
                 break;
             }
         }
-        Halt::poll(walker.stepper)
+        Halt::poll(stage.stepper)
     }
 
-    fn visit_process(&mut self, walker: &mut Walker<'_, '_>, at: Hearing<'_>) -> Result<(), Halt> {
+    fn visit_process(
+        &mut self,
+        stage: &mut Stage<'_, '_, '_>,
+        at: Hearing<'_>,
+    ) -> Result<(), Halt> {
         let Hearing { site, s, p, .. } = at;
-        let row = site.explored.states.row(site.state);
-        let local = walker.stepper.now(row[p]);
-        let rule = &walker.rules[site.depth % walker.rules.len()];
-        let system =
-            rule.rule.reads_state.then(|| walker.stepper.system(row, &site.explored.firsts));
+        let row = site.row;
+        let local = stage.stepper.now(row[p]);
+        let rule = &stage.rules[site.depth % stage.rules.len()];
+        let system = rule.rule.reads_state.then(|| stage.stepper.system(row, site.firsts));
         let view = Viewed { system: system.as_ref() };
-        let Some(rule) = walker.stepper.past_guards(s, rule, &view) else { return Ok(()) };
+        let Some(rule) = stage.stepper.past_guards(s, rule, &view) else { return Ok(()) };
 
         // Whether a silent process is heard matters only to predicates and forgeries.
-        let speaking = walker.stepper.speaking(s);
-        let is_free = rule.rule.is_trivial() && walker.stepper.set.fault.is_benign();
+        let speaking = stage.stepper.speaking(s);
+        let is_free = rule.rule.is_trivial() && stage.stepper.set.fault.is_benign();
         let silent = members(speaking).filter(|q| is_free && s.incoming[p][*q] == 0);
         let silent: u64 = silent.map(|q| 1 << q).sum();
 
         let mut sets = vec![];
         for mask in subsets(speaking & !silent).map(|mask| mask | silent) {
-            sets.extend(walker.stepper.safes(mask).into_iter().map(|safe| (mask, safe)));
+            sets.extend(stage.stepper.safes(mask).into_iter().map(|safe| (mask, safe)));
         }
-        let draws = self.draws(walker, at);
+        let draws = self.draws(stage, at);
 
         for (mask, safe) in self.some(site, sets) {
             let mut admitted = draws.clone();
             admitted.retain(|draw| {
                 let coin = rule.rule.coins.then_some(draw.coin);
                 let (id, sets) = (Pid::new(p), (mask, safe));
-                let stepper = &mut *walker.stepper;
+                let stepper = &mut *stage.stepper;
                 rule.rule.is_trivial()
                     || stepper
                         .choice(id, s, local, sets, coin, &rule.rule, rule.number, &view)
                         .is_ok_and(|choice| choice.is_some())
             });
 
-            let mailboxes = walker.stepper.mailboxes(p, s, local, mask, safe);
-            walker.meter.spend(work::PATCH * mailboxes.len() as u64);
+            let mailboxes = stage.stepper.mailboxes(p, s, local, mask, safe);
+            stage.meter.spend(work::PATCH * mailboxes.len() as u64);
             for heard in self.some(site, mailboxes) {
                 for draw in self.some(site, admitted.clone()) {
-                    Halt::poll(walker.stepper)?;
-                    self.show(walker, Hearing { mask, safe, ..at }, &heard, draw);
+                    Halt::poll(stage.stepper)?;
+                    self.show(stage, Hearing { mask, safe, ..at }, &heard, draw);
                 }
             }
         }
         Ok(())
     }
 
-    /// All `items`, or a sample of them in a state of a walk.
+    /// All `items`, or a sample of them in a sampled state.
     fn some<T>(&mut self, site: Site<'_>, mut items: Vec<T>) -> Vec<T> {
-        if site.edges.is_none() || items.len() <= SAMPLES {
+        if matches!(site.source, Source::Explored(..)) || items.len() <= SAMPLES {
             return items;
         }
         (0..SAMPLES).map(|_| items.swap_remove(self.random.below(items.len()))).collect()
     }
 
     /// The coins, requests and restarts that the round can tell apart.
-    fn draws(&self, walker: &Walker<'_, '_>, Hearing { s, p, .. }: Hearing<'_>) -> Vec<Draw> {
-        let requests = 0..=walker.stepper.set.requests.len();
+    fn draws(&self, stage: &Stage<'_, '_, '_>, Hearing { s, p, .. }: Hearing<'_>) -> Vec<Draw> {
+        let requests = 0..=stage.stepper.set.requests.len();
         let all = requests.flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
         let matters = |draw: &Draw| {
             (!draw.coin || self.collector.reads_coin(s.round))
                 && (self.collector.reads_request(s.round)
-                    || choices(walker, *draw).request.is_none())
+                    || choices(stage, *draw).request.is_none())
         };
         all.filter(|draw| s.draws[p].contains(*draw)).filter(matters).collect()
     }
 
     /// Shows the step with each way to resolve its choices, unless it is known or stuck.
-    fn show(&mut self, walker: &mut Walker<'_, '_>, at: Hearing<'_>, heard: &[Heard], draw: Draw) {
+    fn show(
+        &mut self,
+        stage: &mut Stage<'_, '_, '_>,
+        at: Hearing<'_>,
+        heard: &[Heard],
+        draw: Draw,
+    ) {
         let Hearing { site, s, p, mask, safe, .. } = at;
-        let Choices { request, restarts, .. } = choices(walker, draw);
-        let stepper = &mut *walker.stepper;
+        let Choices { request, restarts, .. } = choices(stage, draw);
+        let stepper = &mut *stage.stepper;
         let Ok(coordinator) = stepper.coordinator(site.depth) else { return };
-        let local = stepper.now(site.explored.states.row(site.state)[p]);
+        let local = stepper.now(site.row[p]);
         let state = stepper.locals.value(local).clone();
 
         let message = |(q, m): &Heard| (Pid::new(*q), stepper.messages.value(m - 1).clone());
@@ -320,29 +379,29 @@ impl<'c> Surveyor<'c> {
             id: Pid::new(p),
             n: stepper.set.n,
             parameters: schedule::given(stepper.set.parameters).clone(),
-            input: site.explored.inputs[p].clone(),
+            input: site.inputs[p].clone(),
         };
 
-        let key = fingerprint(walker, s, &setup, &state, &step);
+        let key = fingerprint(stage, s, &setup, &state, &step);
         let is_overdue = self.collector.used_time() > self.due;
-        walker.meter.spend(if is_overdue { u64::MAX >> 8 } else { work::CALL });
+        stage.meter.spend(if is_overdue { u64::MAX >> 8 } else { work::CALL });
         if self.seen.insert(key, ()).is_some() {
             return;
         }
 
-        let runs = walker.stepper.runs(setup.id, s, local, heard, draw);
+        let runs = stage.stepper.runs(setup.id, s, local, heard, draw);
         let mut is_settled = runs.is_ok();
         for (next, script) in runs.into_iter().flat_map(|(runs, _)| runs) {
             let chosen = LocalStep { script: script.clone(), ..step.clone() };
             let (interest, excess) =
                 work::with_excess(|| self.collector.consider(&setup, &state, chosen));
-            walker.meter.spend(excess + interest.calls * evaluation(&state, &step.mailbox));
+            stage.meter.spend(excess + interest.calls * evaluation(&state, &step.mailbox));
             if !interest.is_wanted {
                 continue;
             }
 
             let way = Way { mailbox: heard.to_vec(), draw, has_drawn: true, ties: script };
-            match self.run_through(walker, at, next, way) {
+            match self.run_through(stage, at, next, way) {
                 Some(run) => self.collector.collect(&run),
                 None => is_settled = false,
             }
@@ -357,46 +416,47 @@ impl<'c> Surveyor<'c> {
     /// A run in which the process reaches the local state `next` in this way.
     fn run_through(
         &mut self,
-        walker: &mut Walker<'_, '_>,
+        stage: &mut Stage<'_, '_, '_>,
         at: Hearing<'_>,
         next: u32,
         way: Way,
     ) -> Option<Counterexample> {
-        let Site { explored, state, .. } = at.site;
         let own = Act { mask: at.mask, safe: at.safe, coin: way.draw.coin, local: next };
-        let (chosen, mut row) = self.complete(walker, at, own)?;
-        let mut rounds = rounds_to(walker, at.site)?;
-        rounds.push(shown(walker, explored.states.row(state), &chosen, &row, Some((at.p, way)))?);
+        let (chosen, row) = self.complete(stage, at, own)?;
+        let mut run = run_to(stage, at.site)?;
 
-        for _ in 0..SEQUEL_PHASES * walker.stepper.rounds {
-            let step = walker.advance(&row, &explored.firsts, None, &mut self.random);
-            let Ok((Step::To(next), chosen)) = step else { break };
-            let Some(round) = shown(walker, &row, &chosen, &next, None) else { break };
-            rounds.push(round);
-            row = next;
+        let Stage { stepper, guide, .. } = stage;
+        let speaking = stepper.speaking(at.s);
+        let has_coins = stage.rules[at.site.depth % stage.rules.len()].rule.coins;
+        let hears = |p: usize| {
+            let Act { mask, safe, coin, .. } = chosen.acts[p];
+            (mask & speaking, safe & mask & at.s.active, has_coins.then_some(coin))
+        };
+        run.push(stepper.with_sets(at.site.row, at.s, &row, &hears, Some((at.p, way))).ok()?);
+
+        if let Some(sequel) =
+            guide.sequel(run.end(), SEQUEL_PHASES * stepper.rounds, &mut self.random)
+        {
+            run.append(stepper.set.machine, &sequel, sequel.acts.len())?;
         }
-
-        let start = walker.stepper.system(explored.states.row(0), &explored.firsts);
-        let mut run = Counterexample::new(explored.inputs.clone(), start);
-        rounds.into_iter().for_each(|round| run.push(round));
         Some(run)
     }
 
     /// An admitted move in which the process performs `own`, and the row after it. The others hear
-    /// all, or the same processes, or what the adversary proposes.
+    /// all, or the same processes, or random ones.
     fn complete(
         &mut self,
-        walker: &mut Walker<'_, '_>,
+        stage: &mut Stage<'_, '_, '_>,
         Hearing { site, s, way, p, .. }: Hearing<'_>,
         own: Act,
     ) -> Option<(Move, Vec<u32>)> {
-        let Walker { stepper, adversary, rules, .. } = walker;
-        let row = site.explored.states.row(site.state);
-        let firsts = &site.explored.firsts;
+        let Stage { stepper, rules, .. } = stage;
+        let row = site.row;
+        let firsts = site.firsts;
         let rule = &rules[site.depth % rules.len()];
         let masks = [s.active, s.active & s.kernel, own.mask];
 
-        (0..masks.len() + ATTEMPTS).find_map(|attempt| {
+        (0..masks.len() + RANDOM_COMPLETIONS).find_map(|attempt| {
             let mut acts = vec![Act::default(); stepper.set.n];
             if let Some(&mask) = masks.get(attempt) {
                 for q in members(s.active) {
@@ -405,9 +465,7 @@ impl<'c> Surveyor<'c> {
                     acts[q] = Act { mask, safe: mask, local: *calm.first().unwrap_or(&now), ..own };
                 }
             } else {
-                let attempt = attempt - masks.len();
-                acts =
-                    adversary.propose(stepper, row, firsts, rule, attempt, &mut self.random)?.acts;
+                acts = round::random_acts(stepper, (row, firsts), (s, rule), &mut self.random)?;
             }
 
             acts[p] = own;
@@ -418,19 +476,19 @@ impl<'c> Surveyor<'c> {
     }
 }
 
-fn choices(walker: &Walker<'_, '_>, draw: Draw) -> Choices {
-    Choices::of(draw.request.checked_sub(1).map(|k| &walker.stepper.set.requests[k]))
+fn choices(stage: &Stage<'_, '_, '_>, draw: Draw) -> Choices {
+    Choices::of(draw.request.checked_sub(1).map(|k| &stage.stepper.set.requests[k]))
 }
 
 /// Equal for steps that differ only in ghost fields, or in a round number that nothing reads.
 fn fingerprint(
-    walker: &Walker<'_, '_>,
+    stage: &Stage<'_, '_, '_>,
     s: &Situation,
     setup: &LocalSetup,
     state: &Datum,
     step: &LocalStep,
 ) -> u64 {
-    let set = &walker.stepper.set;
+    let set = &stage.stepper.set;
     let mut hasher = DefaultHasher::new();
     (setup.id, setup.n, &setup.parameters, s.round, step.coin, &step.request).hash(&mut hasher);
     (step.restarts, step.has_late, step.has_forged).hash(&mut hasher);
@@ -444,56 +502,44 @@ fn fingerprint(
 }
 
 /// Adds the successors of a state. A stuck step is an error, because it hides the others.
-fn expand(walker: &mut Walker<'_, '_>, explored: &mut Explored, state: usize) -> Result<(), Halt> {
+fn expand(
+    stage: &mut Stage<'_, '_, '_>,
+    explored: &mut Explored,
+    state: usize,
+) -> Result<(), Halt> {
     let Explored { states, parents, firsts, .. } = explored;
     let row = states.row(state).to_vec();
-    let rule = &walker.rules[walker.stepper.round(&row) % walker.rules.len()];
+    let rule = &stage.rules[stage.stepper.round(&row) % stage.rules.len()];
 
-    let result = walker.stepper.successors(&row, firsts, rule, &mut |next, _| {
+    let result = stage.stepper.successors(&row, firsts, rule, &mut |next, _| {
         let (_, is_new) = states.insert(next);
         parents.extend(is_new.then_some(state as u32));
-        walker.meter.expanded(1, is_new.into());
+        stage.meter.expanded(1, is_new.into());
     });
     match result {
-        Ok(_) => Halt::poll(walker.stepper),
+        Ok(_) => Halt::poll(stage.stepper),
         Err(trouble) => Err(Halt::Function("update", Halt::unless_stuck(trouble)?.why)),
     }
 }
 
-/// The rounds from the first state to `site`.
-fn rounds_to(walker: &mut Walker<'_, '_>, site: Site<'_>) -> Option<Vec<Round>> {
-    let Explored { states, parents, firsts, .. } = site.explored;
-    let mut rounds = vec![];
-    let mut state = site.state;
-
-    while state != 0 {
-        let parent = parents[state] as usize;
-        let (row, next) = (states.row(parent), states.row(state));
-        let rule = &walker.rules[walker.stepper.round(row) % walker.rules.len()];
-        rounds.push(match site.edges {
-            Some(edges) => shown(walker, row, &edges[state].1, next, None)?,
-            None => walker.stepper.concrete(row, firsts, rule, next, true, false).ok()??.round,
-        });
-        state = parent;
+/// The run from the first state to `site`.
+fn run_to(stage: &mut Stage<'_, '_, '_>, site: Site<'_>) -> Option<Counterexample> {
+    let Stage { stepper, rules, .. } = stage;
+    let starting = |system| Counterexample::new(site.inputs.to_vec(), system);
+    match site.source {
+        Source::Sampled(sampled) => {
+            let mut run = starting(sampled.states[0].clone());
+            run.append(stepper.set.machine, sampled, site.depth)?;
+            Some(run)
+        }
+        Source::Explored(explored, state) => {
+            let rows = explored.path(state);
+            let mut run = starting(stepper.system(&rows[0], site.firsts));
+            for [row, next] in rows.array_windows() {
+                let rule = &rules[stepper.round(row) % rules.len()];
+                run.push(stepper.concrete(row, site.firsts, rule, next, true, false).ok()??.round);
+            }
+            Some(run)
+        }
     }
-    rounds.reverse();
-    Some(rounds)
-}
-
-/// The round in which `chosen` leads from `row` to `next`.
-fn shown(
-    walker: &mut Walker<'_, '_>,
-    row: &[u32],
-    chosen: &Move,
-    next: &[u32],
-    fixed: Option<(usize, Way)>,
-) -> Option<Round> {
-    let rule = &walker.rules[walker.stepper.round(row) % walker.rules.len()].rule;
-    let (s, _) = walker.stepper.situation(row, chosen.way, rule.disturbance).ok()?;
-    let speaking = walker.stepper.speaking(&s);
-    let hears = |p: usize| {
-        let Act { mask, safe, coin, .. } = chosen.acts[p];
-        (mask & speaking, safe & mask & s.active, rule.coins.then_some(coin))
-    };
-    walker.stepper.with_sets(row, &s, next, &hears, fixed).ok().filter(|_| s.active != 0)
 }

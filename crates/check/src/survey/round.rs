@@ -2,13 +2,14 @@
 //!
 //! Example: under no-split, a move in which p0 hears {p0} and p1 hears {p1} is excluded.
 
+use crate::hash::members;
 use crate::joint::{Numbered, Trouble};
 use crate::predicate::Disturbance;
+use crate::random::Random;
 use crate::step::{Clients, Draw, Situation, Stepper, StuckAt, Viewed};
 use heardof_core::Pid;
 
-/// What the adversary chooses in a round. A move can be tried in any state, so that a run can be
-/// replayed with rounds removed.
+/// What the adversary chooses in a round. A move can be tried in any state.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Move {
     /// Selects what is sent, where that depends on coins or requests.
@@ -120,6 +121,27 @@ fn unlimited(
     stuck.map_or(Ok(()), Err)?;
     Clients::track(stepper, row, &mut next);
     Ok(Some(next))
+}
+
+/// For each process a random act that its own conditions admit; `None` if one has none.
+pub(super) fn random_acts(
+    stepper: &mut Stepper<'_>,
+    (row, firsts): (&[u32], &[u32]),
+    (s, rule): (&Situation, &Numbered),
+    random: &mut Random,
+) -> Option<Vec<Act>> {
+    let system = stepper.system(row, firsts);
+    let view = Viewed { system: Some(&system) };
+    let mut acts = vec![Act::default(); stepper.set.n];
+    for p in members(s.active) {
+        let choices =
+            stepper.choices(Pid::new(p), s, row[p], &rule.rule, rule.number, &view).ok()?;
+        let choice = choices.get(random.below(choices.len().max(1)))?;
+        let local = *choice.outcomes.get(random.below(choice.outcomes.len().max(1)))?;
+        acts[p] =
+            Act { mask: choice.mask, safe: choice.safe, coin: choice.coin == Some(true), local };
+    }
+    Some(acts)
 }
 
 /// The next local states of `p` if it hears `mask` as it was sent, in the order of its ties and
