@@ -99,6 +99,28 @@ pub(super) fn variant(value: &Datum) -> u32 {
     }
 }
 
+/// The variants and truth values that occur in a value, as a mask of their hashes.
+pub(super) fn alternatives(value: &Datum) -> u64 {
+    let of_all = |parts: &mut dyn Iterator<Item = &Datum>| {
+        parts.fold(0, |all, part| all | alternatives(part))
+    };
+    match value {
+        Datum::Tuple(parts) => of_all(&mut parts.iter()),
+        Datum::Set(parts) => of_all(&mut parts.iter()),
+        Datum::Map(entries) => of_all(&mut entries.values()),
+        Datum::Struct(_, _, fields) => {
+            let each = fields.iter().enumerate();
+            each.fold(0, |all, (k, field)| all | alternatives(field).rotate_left(7 * k as u32))
+        }
+        Datum::Variant(number, _, _, parts) => {
+            (1 | of_all(&mut parts.iter()) << 1).rotate_left(5 * number)
+        }
+        Datum::Option(Some(inner)) => 2 | alternatives(inner).rotate_left(2),
+        Datum::Option(None) | Datum::Bool(_) => 1 << variant(value),
+        _ => 0,
+    }
+}
+
 fn collections(lengths: Ordering, items: Ordering, is_nested: bool) -> Digest {
     Digest::of(&(lengths, items, is_nested))
 }

@@ -5,6 +5,7 @@
 //!
 //! Example: of 60 rounds with nine elections, 18 remain with three.
 
+use super::digest::alternatives;
 use super::point::Point;
 use super::system::{Step, System, Violated};
 use super::turn::{Move, Removal, Turn};
@@ -12,6 +13,7 @@ use super::{Guide, Policy};
 use crate::random::Random;
 use crate::violation::Breach;
 use crate::work::PER_SECOND;
+use heardof_core::Pid;
 use std::mem::discriminant;
 use std::rc::Rc;
 
@@ -127,7 +129,8 @@ impl Trail {
     /// Takes the moves `rest` from round `first` on, if they have the same violation.
     fn improve(&mut self, system: &mut System<'_>, first: usize, rest: Vec<Move>) {
         let mut at = self.path[first].clone();
-        for chosen in rest {
+        for mut chosen in rest {
+            renew_late_messages(&at, system.rounds(), &mut chosen);
             match system.step(&at, chosen) {
                 Step::To(next) => at = next,
                 Step::Violates(found) if self.has(&found.breach) => {
@@ -143,6 +146,22 @@ impl Trail {
         match (&self.found.breach, breach) {
             (Breach::Claim(own), Breach::Claim(other)) => own == other,
             (own, other) => discriminant(own) == discriminant(other),
+        }
+    }
+}
+
+/// Replaces each late message that the edited run has not sent by the latest one of its kind. The
+/// removal of an election changes the terms in all later messages.
+fn renew_late_messages(at: &Point, rounds: usize, chosen: &mut Move) {
+    for (p, turn) in Pid::all(chosen.len()).zip(chosen) {
+        for (q, late) in &mut turn.late {
+            let old = || at.old_messages(rounds, (*q, p));
+            if old().all(|old| old.digest != late.digest) {
+                let kind = alternatives(&late.value);
+                if let Some(similar) = old().find(|old| alternatives(&old.value) == kind) {
+                    late.clone_from(similar);
+                }
+            }
         }
     }
 }

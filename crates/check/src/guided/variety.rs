@@ -5,13 +5,12 @@
 //!
 //! Example: "an `Append` shortens the log, and is answered with success" is one kind of step.
 
-use super::digest::{Digest, variant};
+use super::digest::{Digest, alternatives};
 use super::point::{Edge, Point};
 use super::{Guide, replay};
 use crate::hash::FastMap;
 use crate::random::Random;
 use crate::work::PER_SECOND;
-use heardof_core::Datum;
 use heardof_core::round::Run;
 use std::rc::Rc;
 
@@ -90,26 +89,4 @@ fn received(edge: &Edge, p: usize) -> u64 {
     let current = heard.filter_map(|(_, sent)| sent.as_ref()?[p].as_ref());
     let messages = current.chain(turn.late.iter().map(|(_, message)| message));
     messages.fold(0, |all, message| all | alternatives(&message.value))
-}
-
-/// The variants and truth values that occur in a value, as a mask of their hashes.
-fn alternatives(value: &Datum) -> u64 {
-    let of_all = |parts: &mut dyn Iterator<Item = &Datum>| {
-        parts.fold(0, |all, part| all | alternatives(part))
-    };
-    match value {
-        Datum::Tuple(parts) => of_all(&mut parts.iter()),
-        Datum::Set(parts) => of_all(&mut parts.iter()),
-        Datum::Map(entries) => of_all(&mut entries.values()),
-        Datum::Struct(_, _, fields) => {
-            let each = fields.iter().enumerate();
-            each.fold(0, |all, (k, field)| all | alternatives(field).rotate_left(7 * k as u32))
-        }
-        Datum::Variant(number, _, _, parts) => {
-            (1 | of_all(&mut parts.iter()) << 1).rotate_left(5 * number)
-        }
-        Datum::Option(Some(inner)) => 2 | alternatives(inner).rotate_left(2),
-        Datum::Option(None) | Datum::Bool(_) => 1 << variant(value),
-        _ => 0,
-    }
 }
