@@ -9,6 +9,7 @@
 
 mod universal;
 
+use crate::error::CheckError;
 use crate::hash::members;
 use crate::inline::{conjuncts, fresh, inlined};
 use crate::partial::{may_overflow, may_panic};
@@ -98,6 +99,12 @@ pub(crate) struct Unsupported {
     pub predicate: String,
     /// Why not, and what to write instead.
     pub why: String,
+}
+
+impl From<Unsupported> for CheckError {
+    fn from(Unsupported { predicate, why }: Unsupported) -> CheckError {
+        CheckError::Unsupported { what: format!("the predicate `{predicate}` {why}") }
+    }
 }
 
 impl Rule {

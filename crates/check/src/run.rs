@@ -29,7 +29,7 @@ use crate::limits::{Cause, Incomplete, Interrupt, Limit, MAX_SUCCESSORS, Signals
 use crate::live::Phases;
 use crate::note::Note;
 use crate::options::{CheckError, Options, Values};
-use crate::predicate::{Rule, Unsupported, of_round};
+use crate::predicate::{Rule, of_round};
 use crate::quorums::tightest;
 use crate::requirement::{Assessment, Reason, Status, is_liveness};
 use crate::scope::{Scope, intersect};
@@ -202,11 +202,7 @@ pub(crate) fn rules(
         .map_err(|why| CheckError::Stuck { function: text.algorithm().name.clone(), why })?;
     let a = program.typed();
     let rule = |(k, round): (usize, &heardof_core::typed::Round)| {
-        let unsupported = |u: Unsupported| CheckError::Unsupported {
-            what: format!("the predicate `{}` {}", u.predicate, u.why),
-        };
-        let rule =
-            Rule::of(program, of_round(&a.specs, &round.name, stage)).map_err(unsupported)?;
+        let rule = Rule::of(program, of_round(&a.specs, &round.name, stage))?;
         Ok(Numbered::new(rule, first_number + k as u32))
     };
     a.rounds.iter().enumerate().map(rule).collect()

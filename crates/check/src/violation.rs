@@ -59,7 +59,7 @@ pub(crate) enum Breach {
     /// The same, because it panics.
     Undefined(usize, Stuck),
     /// The process panics in the next round.
-    Panic(Pid, Stuck, PanicCauses),
+    Panic(Pid, Stuck, Box<PanicCauses>),
 }
 
 impl Violation {

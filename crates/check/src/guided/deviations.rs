@@ -18,7 +18,7 @@ use super::End;
 use super::digest::Digest;
 use super::local::{Local, Sent};
 use super::point::Point;
-use super::proposal::{Outcome, outcomes};
+use super::proposal::{Outcome, Outcomes, outcomes};
 use super::rates::{Events, Rates};
 use super::system::System;
 use super::turn::Turn;
@@ -79,8 +79,7 @@ pub(super) struct Deviations {
 /// A visited state.
 struct Expansion {
     point: Rc<Point>,
-    /// By process.
-    outcomes: Vec<Vec<Outcome>>,
+    outcomes: Outcomes,
     /// Those that may be late after its round.
     messages: Messages,
     /// The [`numbers`] of its run.

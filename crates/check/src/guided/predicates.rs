@@ -11,13 +11,12 @@ use crate::hash::{FastMap, members};
 use crate::options::CheckError;
 use crate::predicate::{Rule, View, set_of};
 use crate::random::Random;
-use crate::run::rules;
 use crate::step::Setting;
 use crate::work::{self, Meter, with_excess};
-use heardof_core::Pid;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::machine::Subject;
+use heardof_core::{Pid, Program};
 
 /// The cache is emptied at so many verdicts.
 const MAX_VERDICTS: usize = 1 << 16;
@@ -35,15 +34,18 @@ pub(super) struct Predicates<'a> {
 
 impl<'a> Predicates<'a> {
     /// `None` if the algorithm has none.
-    pub(super) fn new(setting: Setting<'a>, meter: &'a Meter) -> Result<Option<Self>, CheckError> {
+    pub(super) fn new(
+        program: &Program,
+        setting: Setting<'a>,
+        meter: &'a Meter,
+    ) -> Result<Option<Self>, CheckError> {
         let all = &setting.machine.algorithm().specs;
         let specs = Vec::from_iter((0..all.len()).filter(|k| all[*k].kind == SpecKind::Safety));
         if specs.is_empty() {
             return Ok(None);
         }
 
-        // All rounds of a phase have the same `#[safety]` predicates.
-        let rule = rules(setting.text, None, 0)?.swap_remove(0).rule;
+        let rule = Rule::of(program, specs.iter().map(|k| &program.typed().specs[*k]))?;
         Ok(Some(Predicates { setting, meter, specs, rule, verdicts: FastMap::default() }))
     }
 

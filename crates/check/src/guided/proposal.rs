@@ -34,6 +34,9 @@ pub(super) struct Outcome {
     pub(super) turn: Turn,
 }
 
+/// By process.
+pub(super) type Outcomes = Vec<Vec<Outcome>>;
+
 /// A round that the assumptions admit, if one of a few proposals is that.
 pub(super) fn random_step(
     system: &mut System<'_>,
@@ -83,7 +86,7 @@ pub(super) fn outcomes(
     rates: &mut Rates,
     at: &Point,
     random: &mut Random,
-) -> Option<(Vec<Option<Sent>>, Vec<Vec<Outcome>>)> {
+) -> Option<(Vec<Option<Sent>>, Outcomes)> {
     let chosen = rates.draw(at, random);
     let mut proposal = Proposal::new(system, rates, at, &chosen);
     let of_process =

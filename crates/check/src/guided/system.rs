@@ -101,7 +101,8 @@ impl<'a> System<'a> {
         let Setting { machine, text, parameters, n, phases, .. } = setting;
         let algorithm = machine.algorithm();
         let stuck = |function: &str, why| CheckError::Stuck { function: function.into(), why };
-        let typed = text.program().map_err(|why| stuck(&algorithm.name, why))?.typed();
+        let program = text.program().map_err(|why| stuck(&algorithm.name, why))?;
+        let typed = program.typed();
 
         let numbers = 0..=phases * algorithm.rounds.len();
         let rounds = numbers.map(|number| Round::new(machine, parameters, number, &NO_STATES[..n]));
@@ -122,7 +123,7 @@ impl<'a> System<'a> {
             setting,
             meter,
             locals,
-            predicates: Predicates::new(setting, meter)?,
+            predicates: Predicates::new(program, setting, meter)?,
             forgeries: Forgeries::new(setting, meter),
             has_searching_claim: due.searches,
             before: by_round(&due.before),
@@ -205,7 +206,7 @@ impl<'a> System<'a> {
             let by_sender = old.chunk_by(|a, b| a.0 == b.0);
             let mailbox = match attempt % 2 {
                 0 => by_sender
-                    .filter_map(|own| (!random.one_in(4)).then(|| *random.pick(own)))
+                    .filter_map(|own| if random.one_in(4) { None } else { Some(*random.pick(own)) })
                     .collect(),
                 _ => vec![*random.pick(&old)],
             };
@@ -435,7 +436,7 @@ impl<'a> System<'a> {
             forged: turn.forged.iter().map(|(q, message)| (*q, message.value.clone())).collect(),
             request: turn.request.map(|k| self.locals.requests[k].clone()),
         };
-        let breach = Breach::Panic(p, why, causes);
+        let breach = Breach::Panic(p, why, Box::new(causes));
         Some(Step::Violates(Violated { breach, last: at.clone(), failing: Some(chosen) }))
     }
 

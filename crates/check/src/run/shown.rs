@@ -237,7 +237,7 @@ impl Violation {
             Breach::Claim(spec) => broken_claim(machine, spec, None, &run),
             Breach::Undefined(spec, why) => broken_claim(machine, spec, Some(why), &run),
             Breach::Panic(process, why, causes) => {
-                return Some(stuck_after(run, (process, why), causes));
+                return Some(stuck_after(run, (process, why), *causes));
             }
         };
         Some(Violation::new(property, kind, explanation, run))
