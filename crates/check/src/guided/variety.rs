@@ -5,13 +5,12 @@
 //!
 //! Example: "an `Append` shortens the log, and is answered with success" is one kind of step.
 
-use super::digest::{Digest, variant};
+use super::digest::{Digest, alternatives};
 use super::point::{Edge, Point};
-use super::{Faults, Guide, Inputs, replay};
+use super::{Guide, replay};
 use crate::hash::FastMap;
-use crate::walk::Random;
+use crate::random::Random;
 use crate::work::PER_SECOND;
-use heardof_core::Datum;
 use heardof_core::round::Run;
 use std::rc::Rc;
 
@@ -35,18 +34,13 @@ pub(crate) struct Variety {
 
 impl Variety {
     /// The next run; `None` if the assumptions have excluded all candidates.
-    pub(crate) fn run(
-        &mut self,
-        guide: &mut Guide<'_>,
-        inputs: Inputs<'_>,
-        random: &mut Random,
-    ) -> Option<Run> {
+    pub(crate) fn run(&mut self, guide: &mut Guide<'_>, random: &mut Random) -> Option<Run> {
         let last = if random.one_in(UNSELECTED) {
-            let start = guide.system.start(inputs(random))?;
-            let result = guide.extend_to(start, guide.horizon, Faults::Random, random);
+            let result =
+                guide.start(random)?.and_then(|start| guide.extend_to_horizon(start, random));
             result.unwrap_or_else(|found| found.last)
         } else {
-            self.best_candidate(guide, inputs, random)?
+            self.best_candidate(guide, random)?
         };
 
         if self.kinds.len() < MAX_KINDS {
@@ -55,18 +49,13 @@ impl Variety {
         replay::replayed(&mut guide.system, &last).filter(|run| !run.acts.is_empty())
     }
 
-    fn best_candidate(
-        &self,
-        guide: &mut Guide<'_>,
-        inputs: Inputs<'_>,
-        random: &mut Random,
-    ) -> Option<Rc<Point>> {
-        let meter = guide.system.setup.meter;
+    fn best_candidate(&self, guide: &mut Guide<'_>, random: &mut Random) -> Option<Rc<Point>> {
+        let meter = guide.system.meter;
         let until = meter.spent() + WORK_PER_RUN;
         let mut best: Option<(usize, Rc<Point>)> = None;
 
         while meter.spent() < until {
-            let Some(Ok(last)) = guide.sample(inputs, random) else { continue };
+            let Some(Ok(last)) = guide.sample(random) else { continue };
             meter.spend(WORK_PER_STEP * (last.depth * last.locals.len()) as u64);
 
             let new = kinds(&last).into_iter().filter(|kind| !self.kinds.contains_key(kind));
@@ -100,26 +89,4 @@ fn received(edge: &Edge, p: usize) -> u64 {
     let current = heard.filter_map(|(_, sent)| sent.as_ref()?[p].as_ref());
     let messages = current.chain(turn.late.iter().map(|(_, message)| message));
     messages.fold(0, |all, message| all | alternatives(&message.value))
-}
-
-/// The variants and truth values that occur in a value, as a mask of their hashes.
-fn alternatives(value: &Datum) -> u64 {
-    let of_all = |parts: &mut dyn Iterator<Item = &Datum>| {
-        parts.fold(0, |all, part| all | alternatives(part))
-    };
-    match value {
-        Datum::Tuple(parts) => of_all(&mut parts.iter()),
-        Datum::Set(parts) => of_all(&mut parts.iter()),
-        Datum::Map(entries) => of_all(&mut entries.values()),
-        Datum::Struct(_, _, fields) => {
-            let each = fields.iter().enumerate();
-            each.fold(0, |all, (k, field)| all | alternatives(field).rotate_left(7 * k as u32))
-        }
-        Datum::Variant(number, _, _, parts) => {
-            (1 | of_all(&mut parts.iter()) << 1).rotate_left(5 * number)
-        }
-        Datum::Option(Some(inner)) => 2 | alternatives(inner).rotate_left(2),
-        Datum::Option(None) | Datum::Bool(_) => 1 << variant(value),
-        _ => 0,
-    }
 }
