@@ -24,12 +24,11 @@ const PACED_SLOTS: u64 = WINDOW * 3 / 4;
 /// Times are nanoseconds.
 #[derive(Default)]
 pub(crate) struct Window {
-    /// The last round trip within a majority, and the last one that no queue has lengthened.
+    /// The last round trip within a majority that no queue has lengthened.
     round_trip: u64,
-    empty_round_trip: u64,
     /// When the current period has begun, and how many bytes the log had then.
     period: (u64, u64),
-    /// The bytes that are decided in an empty round trip: the most, slowly forgotten.
+    /// The bytes that are decided in that round trip: the most, slowly forgotten.
     delivered: usize,
     /// How many bytes of own commands may wait beyond [`MIN_BYTES`].
     extra: usize,
@@ -51,12 +50,12 @@ pub(super) struct Facts {
 
 impl Window {
     pub(super) fn update(&mut self, facts: Facts) {
-        self.round_trip = facts.round_trip.min(MAX_ROUND_TRIP);
-        self.empty_round_trip = self.empty_round_trip.min(self.round_trip);
+        let measured = facts.round_trip.min(MAX_ROUND_TRIP);
+        self.round_trip = self.round_trip.min(measured);
 
         let (began, earlier_bytes) = self.period;
         let elapsed = facts.now.saturating_sub(began);
-        if elapsed < self.round_trip.max(MIN_PERIOD) {
+        if elapsed < measured.max(MIN_PERIOD) {
             return;
         }
         self.period = (facts.now, facts.log_bytes);
@@ -64,10 +63,10 @@ impl Window {
 
         // A window that followed a queue of its own would grow without end on a narrow link.
         if bytes.saturating_add(facts.open_bytes as u64) < LIGHT_BYTES as u64 {
-            self.empty_round_trip = self.round_trip;
+            self.round_trip = measured;
         }
 
-        let sample = bytes.saturating_mul(self.empty_round_trip) / elapsed;
+        let sample = bytes.saturating_mul(self.round_trip) / elapsed;
         let sample = sample.min(MAX_BYTES as u64) as usize;
         self.delivered = sample.max(self.delivered - self.delivered.div_ceil(4));
 
@@ -162,11 +161,12 @@ mod tests {
     #[test]
     fn a_steady_load_leaves_free_slots() {
         let (round_trip, mut window) = (150 * MS, Window::default());
-        window.update(Facts { now: 0, round_trip, log_bytes: 0, open_bytes: 0, forwards: false });
+        let now = round_trip;
+        window.update(Facts { now, round_trip, log_bytes: 0, open_bytes: 0, forwards: false });
 
         let mut open = std::collections::VecDeque::new();
         let mut most = 0;
-        for now in (0..10 * round_trip).step_by(10_000) {
+        for now in (now..10 * round_trip).step_by(10_000) {
             open.retain(|opened_at| now < opened_at + round_trip);
             let pause = window.pause(open.len(), now);
             assert!(pause < round_trip / 40);

@@ -4,6 +4,7 @@
 //! The [detector](heardof_node::detector) decides whose delays count, and the [topology](super::topology)
 //! what follows from the members that are lost.
 
+mod bulletins;
 mod hiccups;
 mod lag;
 mod laggard;
@@ -18,6 +19,7 @@ use crate::batch::Batch;
 use crate::machine::InnerMachine;
 use crate::progress::Heartbeat;
 use crate::replica::Access;
+use bulletins::Bulletins;
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
@@ -66,6 +68,7 @@ pub(super) struct Timing {
     is_of_segment: bool,
     /// The own turn at its last large change.
     told_turn: u64,
+    bulletins: Bulletins,
     /// The duration of the last sync.
     sync: u64,
     upload: Upload,
@@ -120,6 +123,7 @@ impl Timing {
             own: Reading::default(),
             is_of_segment: false,
             told_turn: configured / 4,
+            bulletins: Bulletins::default(),
             sync: 0,
             upload: Upload::default(),
             wait: Wait::default(),
@@ -336,7 +340,7 @@ impl Timing {
         let is_due = now >= self.review_at
             && (self.topology.is_stalled()
                 || self.peers.is_any_overdue(now.saturating_sub(self.configured)));
-        (std::mem::take(&mut self.has_news) || !is_calm || is_due)
+        (std::mem::take(&mut self.has_news) || !is_calm || is_due || self.bulletins.is_owed())
             .then(|| self.judge(node, now, at))
     }
 
@@ -375,7 +379,8 @@ impl Timing {
             Pace::Timely if self.topology.is_distant(now) => Pace::Slow,
             pace => pace,
         };
-        News { is_relieved, is_worth_telling: is_worth_telling || has_new_outlook, pace }
+        let is_worth_telling = self.bulletins.take(is_worth_telling || has_new_outlook, now);
+        News { is_relieved, is_worth_telling, pace }
     }
 
     /// Returns whether the outlook of this member has changed.

@@ -281,6 +281,13 @@ mod tests {
         run_limited(1960, vec![], false);
     }
 
+    /// Two members that miss a majority change each other's outlook with every report.
+    #[test]
+    #[ignore = "slow"]
+    fn members_do_not_answer_each_others_reports_without_a_pause() {
+        run_limited(1072, vec![], false);
+    }
+
     #[test]
     fn a_command_that_is_lost_with_its_connection_needs_no_election() {
         let distant = Limits { round_trip: 200 * MS, ..Limits::default() };
