@@ -91,11 +91,12 @@ impl<S: InnerMachine> Replica<S> {
         }
     }
 
-    /// Tells the window the round trip within a majority.
-    pub(crate) fn update_window(&mut self, now: u64, round_trip: u64) {
+    /// Tells the window the round trip within a majority, and how long the own turns take.
+    pub(crate) fn update_window(&mut self, now: u64, round_trip: u64, turn: u64) {
         self.window.update(Facts {
             now,
             round_trip,
+            turn,
             log_bytes: self.log_bytes(),
             open_bytes: self.commands.open_bytes.max(self.proposals.bytes),
             forwards: self.forwards_to() != self.me,

@@ -32,7 +32,9 @@ pub(crate) struct Window {
     delivered: usize,
     /// How many bytes of own commands may wait beyond [`MIN_BYTES`].
     extra: usize,
+    /// When the last slot was opened, and how long the next one waits for more commands.
     opened_at: u64,
+    spacing: u64,
 }
 
 /// What the replica knows at one moment.
@@ -40,6 +42,8 @@ pub(crate) struct Window {
 pub(super) struct Facts {
     pub(super) now: u64,
     pub(super) round_trip: u64,
+    /// How long its turns take; 0 if they are quick.
+    pub(super) turn: u64,
     /// The bytes of all applied slots.
     pub(super) log_bytes: u64,
     /// The bytes of own commands and of own proposals that are not applied.
@@ -52,6 +56,8 @@ impl Window {
     pub(super) fn update(&mut self, facts: Facts) {
         let measured = facts.round_trip.min(MAX_ROUND_TRIP);
         self.round_trip = self.round_trip.min(measured);
+        // Slow turns space the slots by themselves, and a slot that waits would wait a whole turn.
+        self.spacing = (self.round_trip / PACED_SLOTS).saturating_sub(facts.turn);
 
         let (began, earlier_bytes) = self.period;
         let elapsed = facts.now.saturating_sub(began);
@@ -103,7 +109,7 @@ impl Window {
         if open_slots < UNPACED_SLOTS {
             return 0;
         }
-        (self.opened_at + self.round_trip / PACED_SLOTS).saturating_sub(now)
+        (self.opened_at + self.spacing).saturating_sub(now)
     }
 }
 
@@ -113,12 +119,14 @@ mod tests {
 
     const MS: u64 = 1_000_000;
     const MB: usize = 1 << 20;
+    const IDLE: Facts =
+        Facts { now: 0, round_trip: 0, turn: 0, log_bytes: 0, open_bytes: 0, forwards: false };
 
     /// The largest window of a leader that keeps it full for a minute, on a link with this round
     /// trip and so many bytes a second. Heartbeats wait in the same queue.
     fn largest_window(round_trip: u64, rate: u64) -> usize {
         let mut window = Window::default();
-        let mut facts = Facts { now: 0, round_trip, log_bytes: 0, open_bytes: 0, forwards: false };
+        let mut facts = Facts { round_trip, ..IDLE };
         let mut largest = 0;
 
         for millis in 0..60_000 {
@@ -149,7 +157,7 @@ mod tests {
         let mut window = Window::default();
         let mut update = |millis: u64, megabytes: u64, forwards| {
             let (now, log_bytes) = (millis * MS, megabytes << 20);
-            window.update(Facts { now, round_trip: 100 * MS, log_bytes, open_bytes: 0, forwards });
+            window.update(Facts { now, round_trip: 100 * MS, log_bytes, forwards, ..IDLE });
             window.waiting_bytes() / MB
         };
 
@@ -162,7 +170,7 @@ mod tests {
     fn a_steady_load_leaves_free_slots() {
         let (round_trip, mut window) = (150 * MS, Window::default());
         let now = round_trip;
-        window.update(Facts { now, round_trip, log_bytes: 0, open_bytes: 0, forwards: false });
+        (0..2).for_each(|_| window.update(Facts { now, round_trip, ..IDLE }));
 
         let mut open = std::collections::VecDeque::new();
         let mut most = 0;
@@ -177,5 +185,9 @@ mod tests {
             most = most.max(open.len());
         }
         assert!((WINDOW / 2..WINDOW).contains(&(most as u64)), "{most}");
+
+        window.update(Facts { now, round_trip, turn: 20 * MS, ..IDLE });
+        window.note_slot(now);
+        assert_eq!(window.pause(most, now), 0);
     }
 }

@@ -463,7 +463,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             self.follow_verdicts(&news, now);
         }
 
-        self.replica.update_window(now, self.timing.delays.majority_round_trip);
+        let Timing { delays, own, .. } = &self.timing;
+        self.replica.update_window(now, delays.majority_round_trip, own.stall);
 
         // The first deadline must not pass before it is known whether a slow member is needed.
         let divisor = if self.timing.longest_turn > self.timing.configured { 8 } else { 2 };
