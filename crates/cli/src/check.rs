@@ -202,8 +202,7 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
                 .chain(args.time_limit.map(|limit| format!("--time-limit {}", time(limit)))),
         );
         words.extend(args.seed.map(|seed| format!("--seed {seed}")));
-        let samplers = plan(args).samplers();
-        words.extend((samplers > 1).then(|| format!("--threads {samplers}")));
+        words.extend(plan(args).samplers().map(|samplers| format!("--threads {samplers}")));
         None
     };
     let is_safety = matches!(origin, Origin::Safety { .. });

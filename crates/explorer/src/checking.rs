@@ -75,10 +75,10 @@ impl Plan {
         Options { n, values: self.values.unwrap_or(given.values), ..given }
     }
 
-    /// How many threads get a budget of their own. The result of a short search stays independent
-    /// of the machine.
-    pub fn samplers(&self) -> usize {
-        if self.time_limit > Some(DEFAULT_BUDGET) { self.options.threads } else { 1 }
+    /// How many threads get a budget of their own. `None` for a short search, whose result stays
+    /// independent of the machine.
+    pub fn samplers(&self) -> Option<usize> {
+        (self.time_limit > Some(DEFAULT_BUDGET)).then_some(self.options.threads)
     }
 
     /// The search that it selects; `None` for a check within the given or default bounds.
@@ -95,7 +95,7 @@ impl Plan {
         let search = Search::new(self.time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3))
             .including_loops(self.time_limit.is_some())
             .with_seed(self.seed.unwrap_or(0))
-            .with_samplers(self.samplers());
+            .with_samplers(self.samplers().unwrap_or(1));
         is_search.then(|| if self.values.is_some() { search.with_fixed_values() } else { search })
     }
 

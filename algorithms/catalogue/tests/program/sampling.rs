@@ -60,6 +60,16 @@ fn one_size_is_searched_and_the_seed_alone_selects_the_run() {
 
 #[test]
 #[ignore = "slow"]
+fn a_long_search_names_its_threads_even_if_it_has_one() {
+    let here = folder("long-search");
+    std::fs::write(here.join("a.rs"), twins::source(OLD_VOTE)).expect("the folder is writable");
+
+    let (_, text) = run(&here, "check a.rs -n 3 --time-limit 21s --threads 1", "");
+    assert!(text.contains("--time-limit 21s --threads 1"), "{text}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn explore_saves_the_run_that_a_seed_has_found() {
     let (_, result) = checked("--seed 1");
     let rounds = result["violations"][0]["rounds"].as_array().expect("it has a run").len();

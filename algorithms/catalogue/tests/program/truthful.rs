@@ -318,6 +318,7 @@ fn a_report_shows_the_step_that_is_the_bug() {
             "`last",
         ),
         ("latch.rs", "`old` is Held(\"a\", 1)", "p0"),
+        ("lost_count.rs -n 1", "count: 2", "left out"),
         ("paused_copy.rs -n 1", "paused: true ← request true", "left out"),
         ("two_fields_suffice.rs -n 1", "leads: true, has_lease: true ← request", "left out"),
     ] {

@@ -149,7 +149,8 @@ impl Narrator<'_> {
         let Some(goal) = goal else { return Ok(outline) };
 
         let whole = |k: usize, p: Pid| outline.steps[k][p.index()].as_ref().map(|it| &it.causes);
-        let short = ShortRun::new((self.run, self.scenes), &self.text, &self.fields, goal)?
+        let lost = |k, p| whole(k, p).map_or(&[][..], |causes| &causes.lost);
+        let short = ShortRun::new((self.run, self.scenes), &self.text, &self.fields, goal, &lost)?
             .shortened(&|k, p, it| whole(k, p).is_none_or(|causes| self.may_omit(causes, it)));
         let steps = each(&|k, p| self.short_step(k, p, &short[k][p.index()], whole(k, p)))?;
 

@@ -6,8 +6,8 @@
 //! * In the *quiet* world every process takes every step. In an omitted one it hears nothing, has
 //!   no request, and makes the choices with which it sends and changes least.
 //!
-//! In both, a printed step must get its printed messages from their senders, and the claim must be
-//! false at the end for the same reason. A change is printed if both worlds and the real run make it.
+//! In both, the printed messages must be sent, also those that are lost, and the claim must be false at
+//! the end for the same reason. A change is printed if both worlds and the real run make it.
 //!
 //! Example: a request pauses a process, which therefore copies nothing later. Without the request
 //! both worlds copy, so it stays. A step that takes a message from a queue and adds an equal one
@@ -16,6 +16,7 @@
 //! Source: A. Zeller, R. Hildebrandt: Simplifying and isolating failure-inducing input. IEEE
 //! Transactions on Software Engineering 28, 2002.
 
+use super::causes::Message;
 use super::scene::{Scene, with_fields_of};
 use heardof_check::Counterexample;
 use heardof_check::counterexample::check_forgeries;
@@ -70,6 +71,9 @@ pub(super) struct Taken {
     pub(super) uncaused: Option<Datum>,
 }
 
+/// The losses that are printed for the index of a round and a receiver.
+pub(super) type Lost<'a> = &'a dyn Fn(usize, Pid) -> &'a [Message];
+
 /// The local states of the frozen world, and those of the quiet one.
 type Worlds = [Vec<Datum>; 2];
 
@@ -89,6 +93,7 @@ struct Executor<'a> {
     /// The written fields that are no outboxes.
     fields: &'a [&'static str],
     goal: Goal<'a>,
+    lost: Lost<'a>,
     /// The real ones, by round and process.
     mailboxes: Vec<Vec<Mailbox<Datum>>>,
     updates: Cell<usize>,
@@ -101,6 +106,7 @@ impl<'a> ShortRun<'a> {
         text: &'a Interpreted,
         fields: &'a [&'static str],
         goal: Goal<'a>,
+        lost: Lost<'a>,
     ) -> Result<ShortRun<'a>, Stuck> {
         let mut mailboxes = vec![];
         for scene in scenes {
@@ -108,7 +114,8 @@ impl<'a> ShortRun<'a> {
             let deliver = |(p, act)| heardof_core::round::deliver(p, act, &outboxes);
             mailboxes.push(Vec::from_iter(Pid::all(run.n).zip(scene.acts).map(deliver)));
         }
-        let executor = Executor { run, scenes, text, fields, goal, mailboxes, updates: 0.into() };
+        let executor =
+            Executor { run, scenes, text, fields, goal, lost, mailboxes, updates: 0.into() };
 
         let whole = |k: usize, p: Pid| Taken {
             inputs: executor.real_inputs(k, p),
@@ -263,17 +270,16 @@ impl Executor<'_> {
         act
     }
 
-    /// Whether processes in these `states` send what the printed steps receive.
+    /// Whether processes in these `states` send what the printed steps receive or lose.
     fn delivers(&self, k: usize, steps: &[Taken], states: &[Datum]) -> bool {
         let scene = &self.scenes[k];
         let round = scene.on(states);
         let act = |p: Pid| self.act(k, p, steps[p.index()].inputs.as_ref());
-        let sends = |from: Pid, to: Pid| {
+        let sends = |from: Pid, to: Pid, message: Option<&Datum>| {
             let (state, act) = (&states[from.index()], act(from));
             let real = &scene.acts[from.index()];
             let is_real = (&act.request, act.coin) == (&real.request, real.coin)
                 && *state == scene.plain.before[from.index()];
-            let message = self.mailboxes[k][to.index()].get(from);
             is_real
                 || round.machine.halted(state) == Ok(false)
                     && round.send(from, &act).is_ok_and(|it| it.message_to(to) == message)
@@ -285,7 +291,10 @@ impl Executor<'_> {
             // A forged message may carry signatures that omitted steps have made.
             let is_signed =
                 || check_forgeries(round, &self.run.start().byzantine, to, &act(to)).is_ok();
-            senders.all(|from| forged.get(from).is_some() || sends(*from, to))
+            let mailbox = &self.mailboxes[k][to.index()];
+            let mut lost = (self.lost)(k, to).iter().filter(|it| !it.is_forged);
+            senders.all(|from| forged.get(from).is_some() || sends(*from, to, mailbox.get(*from)))
+                && lost.all(|it| sends(it.from, to, Some(&it.value)))
                 && (forged.is_empty() || is_signed())
         })
     }

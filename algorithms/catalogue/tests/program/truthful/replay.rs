@@ -38,7 +38,8 @@ impl Reader<'_> {
 
         for (k, steps) in self.outline.steps.iter().enumerate() {
             for (to, step) in Pid::all(run.n).zip(steps) {
-                let messages = step.iter().flat_map(|step| &step.causes.messages);
+                let causes = step.iter().map(|step| &step.causes);
+                let messages = causes.flat_map(|it| it.messages.iter().chain(&it.lost));
                 for message in messages.filter(|message| !message.is_forged) {
                     let senders = &mut possible[message.from.index()];
                     senders.retain(|(_, state)| {
