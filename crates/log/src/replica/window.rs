@@ -24,8 +24,8 @@ const PACED_SLOTS: u64 = WINDOW * 3 / 4;
 /// Times are nanoseconds.
 #[derive(Default)]
 pub(crate) struct Window {
-    /// The last round trip within a majority that no queue has lengthened.
-    round_trip: u64,
+    /// The last round trip within a majority that no queue has lengthened, or a shorter one since.
+    round_trip: Option<u64>,
     /// When the current period has begun, and how many bytes the log had then.
     period: (u64, u64),
     /// The bytes that are decided in that round trip: the most, slowly forgotten.
@@ -41,6 +41,7 @@ pub(crate) struct Window {
 #[derive(Clone, Copy)]
 pub(super) struct Facts {
     pub(super) now: u64,
+    /// 0 if no other replica is timely.
     pub(super) round_trip: u64,
     /// How long its turns take; 0 if they are quick.
     pub(super) turn: u64,
@@ -55,9 +56,15 @@ pub(super) struct Facts {
 impl Window {
     pub(super) fn update(&mut self, facts: Facts) {
         let measured = facts.round_trip.min(MAX_ROUND_TRIP);
-        self.round_trip = self.round_trip.min(measured);
+        if measured == 0 {
+            return;
+        }
+
+        // A replica that starts under load may never see an empty link.
+        let round_trip = self.round_trip.get_or_insert(measured);
+        *round_trip = measured.min(*round_trip);
         // Slow turns space the slots by themselves, and a slot that waits would wait a whole turn.
-        self.spacing = (self.round_trip / PACED_SLOTS).saturating_sub(facts.turn);
+        self.spacing = (*round_trip / PACED_SLOTS).saturating_sub(facts.turn);
 
         let (began, earlier_bytes) = self.period;
         let elapsed = facts.now.saturating_sub(began);
@@ -69,10 +76,10 @@ impl Window {
 
         // A window that followed a queue of its own would grow without end on a narrow link.
         if bytes.saturating_add(facts.open_bytes as u64) < LIGHT_BYTES as u64 {
-            self.round_trip = measured;
+            *round_trip = measured;
         }
 
-        let sample = bytes.saturating_mul(self.round_trip) / elapsed;
+        let sample = bytes.saturating_mul(*round_trip) / elapsed;
         let sample = sample.min(MAX_BYTES as u64) as usize;
         self.delivered = sample.max(self.delivered - self.delivered.div_ceil(4));
 
@@ -167,10 +174,20 @@ mod tests {
     }
 
     #[test]
+    fn a_load_without_a_pause_gets_its_window_and_keeps_it_beside_late_peers() {
+        let mut window = Window::default();
+        for (period, millis) in (1..).zip([100, 100, 0, 100, 100, 100, 100]) {
+            let (now, log_bytes) = (period * 100 * MS, period << 20);
+            window.update(Facts { now, round_trip: millis * MS, log_bytes, ..IDLE });
+            assert_eq!(window.bytes(), 2 * MB, "period {period}");
+        }
+    }
+
+    #[test]
     fn a_steady_load_leaves_free_slots() {
         let (round_trip, mut window) = (150 * MS, Window::default());
         let now = round_trip;
-        (0..2).for_each(|_| window.update(Facts { now, round_trip, ..IDLE }));
+        window.update(Facts { now, round_trip, ..IDLE });
 
         let mut open = std::collections::VecDeque::new();
         let mut most = 0;
