@@ -9,13 +9,14 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The most instructions, allocations, system calls and syncs. With one command in flight, they
-/// include a check of the sender's run for each frame of the slot, the histograms, and the two clock
-/// readings by which each replica notices a slow state.
+/// include a check of the sender's run for each frame of the slot, the histograms, the two clock
+/// readings by which each replica notices a slow state, and the questions of each turn whether a slot
+/// is due and whether a worker syncs.
 const BUDGETS: [(Load, [f64; 4]); 5] = [
-    (Load::new("slots", "bytes", 1), [68_000.0, 15.5, 15.0, 2.4]),
+    (Load::new("slots", "bytes", 1), [69_300.0, 15.5, 15.0, 2.4]),
     (Load::new("slots", "bytes", 512), [4_550.0, 5.3, 0.045, 0.0062]),
     (Load::new("slots", "structs", 512), [8_400.0, 7.0, 0.045, 0.0062]),
-    (Load::new("stable_log", "bytes", 1), [111_000.0, 36.0, 14.5, 2.2]),
+    (Load::new("stable_log", "bytes", 1), [112_300.0, 36.0, 14.5, 2.2]),
     (Load::new("stable_log", "bytes", 512), [4_850.0, 5.4, 0.045, 0.0052]),
 ];
 /// The most bytes that a replica writes to its files for a byte of a command, in the steady state.
