@@ -115,7 +115,7 @@ diagrams() {
 # stateright symmetry|exact [FLAG..]
 stateright() {
     is_selected stateright || return 0
-    local command=("$target/release/${module,}-stateright" "$phases")
+    local command=("$target/release/${module,,}-stateright" "$phases")
     [[ $module != Raft ]] || command+=("$values")
     measure "Stateright${2:+ ${*:2}}" "$1" 'holds: ([0-9]+) states' "${command[@]}" "${@:2}"
 }
