@@ -36,9 +36,21 @@ pub(super) struct Retry {
     timeouts: u64,
     /// Long commands take no other route before this time.
     next_copy_at: u64,
+    /// How many time-outs the last such pause had, and how many commands were applied before it.
+    copy_pause: (u64, u64),
     pub(super) route: Route,
     /// A quicker member, while this one is too slow to be heard in the rounds.
     pub(super) delegate: Option<Pid>,
+}
+
+impl Retry {
+    /// Long commands are sent again. The pause before the next copy doubles until one is applied.
+    fn note_copy(&mut self, now: u64, patience: u64, applied: u64) {
+        let (pause, earlier) = self.copy_pause;
+        let pause = if applied == earlier { (2 * pause).clamp(1, LOST.1) } else { 1 };
+        self.copy_pause = (pause, applied);
+        self.next_copy_at = now + pause * patience;
+    }
 }
 
 impl<S: InnerMachine> Replica<S> {
@@ -88,8 +100,13 @@ impl<S: InnerMachine> Replica<S> {
         let is_bulk = self.commands.open_bytes >= BULK;
         let may_copy = !is_bulk || now >= self.commands.retry.next_copy_at;
         if self.commands.are_misrouted && self.is_member() && may_copy {
+            if is_bulk {
+                self.commands.retry.note_copy(now, patience, self.commands.applied);
+            } else {
+                self.commands.retry.next_copy_at = 0;
+            }
+
             // If this replica leads, nothing else would show that they are lost.
-            self.commands.retry.next_copy_at = if is_bulk { now + patience } else { 0 };
             self.commands.are_misrouted = false;
             self.send_again();
         }

@@ -486,7 +486,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         // The others may go on, and their client addresses may still be open. Or they have gone on,
         // and no transfer brings the next slot.
         let standstill = self.timing.lag.duration().min(self.timing.wait.duration());
-        let expected = self.timing.timeout().saturating_add(self.timing.own.allowance);
+        // The lag lengthens the rounds, and so keeps the last announcement of a delay valid.
+        let allowance = if self.timing.peers.has_bulk(now) { self.timing.own.allowance } else { 0 };
+        let expected = self.timing.timeout().saturating_add(allowance);
         if for_majority > SILENT || standstill > expected.max(MIN_STANDSTILL) {
             self.replica.note_behind();
         }

@@ -288,6 +288,20 @@ mod tests {
         run_limited(1072, vec![], false);
     }
 
+    /// A member misses a decision, just after a narrow link has announced a long delay.
+    #[test]
+    #[ignore = "slow"]
+    fn an_old_announcement_keeps_no_member_from_catching_up() {
+        run_limited(221, vec![], false);
+    }
+
+    /// On narrow links the route of long commands changes several times a second.
+    #[test]
+    #[ignore = "slow"]
+    fn a_route_that_keeps_changing_gets_few_copies() {
+        run_limited(988, vec![], false);
+    }
+
     #[test]
     fn a_command_that_is_lost_with_its_connection_needs_no_election() {
         let distant = Limits { round_trip: 200 * MS, ..Limits::default() };

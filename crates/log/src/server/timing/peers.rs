@@ -8,7 +8,7 @@ use super::hiccups::Hiccups;
 use crate::progress::Heartbeat;
 use crate::server::topology::{Contact, Link, is_far};
 use heardof_core::Pid;
-use heardof_node::detector::{Detector, Observation, Verdict};
+use heardof_node::detector::{Detector, MAX_TRANSFER_SILENCE, Observation, Verdict};
 use heardof_node::meter::BULK;
 
 /// A member whose heartbeats do not arrive gets a keepalive after so many nanoseconds.
@@ -78,13 +78,15 @@ pub(in crate::server) struct PeerDelays {
     peers: Vec<Peer>,
     /// No keepalive is due before this time.
     keepalive_at: u64,
+    /// When bulk has last passed any link.
+    bulk_at: u64,
     hiccups: Hiccups,
 }
 
 impl PeerDelays {
     pub(super) fn new(me: Pid, n: usize, configured: u64) -> PeerDelays {
         let hiccups = Hiccups::new(configured);
-        PeerDelays { me, peers: vec![Peer::default(); n], keepalive_at: 0, hiccups }
+        PeerDelays { me, peers: vec![Peer::default(); n], keepalive_at: 0, bulk_at: 0, hiccups }
     }
 
     fn others(&self) -> impl Iterator<Item = (Pid, &Peer)> + Clone {
@@ -118,6 +120,13 @@ impl PeerDelays {
     pub(super) fn note_bulk(&mut self, who: Pid, now: u64) {
         let called_at = &mut self.peers[who.index()].called_at;
         *called_at = called_at.map(|_| (now, false));
+        self.bulk_at = now;
+    }
+
+    /// Whether a transfer is still under way, and has not only been announced.
+    #[inline]
+    pub(super) fn has_bulk(&self, now: u64) -> bool {
+        now < self.bulk_at + MAX_TRANSFER_SILENCE
     }
 
     /// Whether some replica has not answered a question from before this time.
