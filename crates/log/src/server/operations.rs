@@ -285,8 +285,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
                     Step::Wait
                 }
                 None => fail(OperationError::CopyFailed(
-                    "this replica has another program than the reference; ask a member with that"
-                        .into(),
+                    "the state of this replica is only a cache; ask another member".into(),
                 )),
             },
             // A snapshot before the first slot could not be told from no state.

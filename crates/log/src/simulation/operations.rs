@@ -223,6 +223,13 @@ impl World {
                 self.count("backups that fail");
                 None
             }
+            // After a careless deployment, the state may be a cache, and no disk has a copy.
+            Some(Err(OperationError::CopyFailed(_)))
+                if self.accepts_replays && !self.shape.has_disks =>
+            {
+                self.count("backups that fail");
+                None
+            }
             Some(answer) => panic!("a backup at host {host} ends with {answer:?}"),
         }
     }

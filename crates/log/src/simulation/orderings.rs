@@ -159,6 +159,13 @@ mod tests {
         run_ordered("stable_log", Kind::Resources, 260, false);
     }
 
+    /// A careless deployment has left only caches, on hosts without disks.
+    #[test]
+    #[ignore = "slow"]
+    fn a_cluster_of_caches_refuses_a_backup_and_recovers() {
+        run_ordered("stable_log", Kind::Faults, 1792, false);
+    }
+
     /// Its requests for the log queue behind its own commands.
     #[test]
     #[ignore = "slow"]
