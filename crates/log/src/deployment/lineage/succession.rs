@@ -87,7 +87,10 @@ impl Succession {
         let has_heir = all.clone().any(|it| Some(it.status.id) == lineage.reference());
         let gives =
             |it: &ProgramReport| it.rank >= Rank::Exact || it.rank == Rank::Predecessor && has_heir;
-        let has_source = peers.clone().any(|it| gives(it) && it.base() >= own.base());
+        // A member that has lost its data has the initial state, but may wait for a copy itself.
+        let is_empty = |it: &ProgramReport| it.details.is_some() && it.term == 0 && it.base() == 0;
+        let mut sources = peers.clone().filter(|it| is_patient || !is_empty(it));
+        let has_source = sources.any(|it| gives(it) && it.base() >= own.base());
         let is_outdated = waited < REPORT_TIMEOUT && peers.clone().any(|it| it.term < own.term);
         let is_better = |it: &ProgramReport| {
             it.base() > own.base() || it.base() == own.base() && it.rank > lineage.rank()
