@@ -281,7 +281,9 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let before = self.table.report_of(who);
         let round_trip = self.table.note_answer(who, &beat, self.replica.applied(), self.now);
         self.hear_clocks(who, beat.clock, round_trip);
-        if round_trip.is_some_and(|round_trip| self.timing.add_round_trip(who, round_trip)) {
+        if round_trip
+            .is_some_and(|round_trip| self.timing.add_round_trip(who, round_trip, self.now))
+        {
             self.heartbeats.hurry();
         }
 
