@@ -9,10 +9,10 @@ use crate::elapsed::Elapsed;
 use crate::ordering::stall_clock::STALL_TIMEOUTS;
 use std::collections::BTreeMap;
 
-/// Open batches are sent after so many time-outs. The pause then doubles, up to the maximum.
+/// Open batches are sent again after so many time-outs. The pause then doubles, up to the maximum.
 const MIN_PAUSE_TIMEOUTS: u64 = 3;
 const MAX_PAUSE_TIMEOUTS: u64 = 32;
-/// The first pause unless the algorithm has passed them over. It may only be slow, and copies would
+/// The first pause, unless the algorithm has passed them over. It may only be slow, and copies would
 /// add to that.
 const SLOW_PAUSE_TIMEOUTS: u64 = 24;
 /// A batch is carried for so many time-outs. Its sender may have withdrawn it, or may be gone.
@@ -34,7 +34,7 @@ struct Oldest {
     /// How long it was open at the last turn, and when that was.
     elapsed: Elapsed,
     turned_at: u64,
-    /// The algorithm has run for some phases without reading it, and has not read it since.
+    /// The algorithm has run a whole phase without reading it, and has not read it since.
     is_passed_over: bool,
 }
 
@@ -60,11 +60,10 @@ impl Relay {
         let Some(number) = oldest else { return false };
 
         let min_pause = MIN_PAUSE_TIMEOUTS * timeout;
-        let send_at = if self.is_needed { now } else { now + min_pause };
         let oldest = self.oldest.get_or_insert(Oldest {
             number,
             since: now,
-            send_at,
+            send_at: now,
             elapsed: Elapsed::default(),
             turned_at: now,
             is_passed_over: false,

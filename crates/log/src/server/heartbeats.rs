@@ -281,10 +281,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let before = self.table.report_of(who);
         let round_trip = self.table.note_answer(who, &beat, self.replica.applied(), self.now);
         self.hear_clocks(who, beat.clock, round_trip);
-        if round_trip
-            .is_some_and(|round_trip| self.timing.add_round_trip(who, round_trip, self.now))
-        {
-            self.heartbeats.hurry();
+        if let Some(round_trip) = round_trip {
+            self.timing.note_round_trip(who, self.now - round_trip);
         }
 
         if let Some(sender) = beat.from {

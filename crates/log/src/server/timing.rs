@@ -9,7 +9,6 @@ mod hiccups;
 mod lag;
 mod laggard;
 mod peers;
-mod spans;
 mod upload;
 mod wait;
 
@@ -31,7 +30,6 @@ use heardof_node::turn::{LONGEST_SLEEP, TurnTimes};
 use lag::Lag;
 use laggard::{Laggard, Pace};
 use peers::{Delays, PeerDelays};
-use spans::Spans;
 use std::time::Duration;
 use upload::Upload;
 use wait::Wait;
@@ -88,7 +86,6 @@ pub(super) struct Timing {
     awake: u64,
     /// Heartbeats were sent or received since the last verdicts.
     has_news: bool,
-    spans: Spans,
 }
 
 /// Where the replica stands.
@@ -139,7 +136,6 @@ impl Timing {
             review_at: 0,
             awake: 0,
             has_news: false,
-            spans: Spans::new(n),
         }
     }
 
@@ -259,11 +255,11 @@ impl Timing {
         self.sync
     }
 
-    /// Returns whether another round trip should show at once if the time-out is wrong.
-    pub(super) fn add_round_trip(&mut self, who: usize, round_trip: u64, now: u64) -> bool {
-        self.spans.note_answer(who, now - round_trip);
-        let earlier = self.peers.add_round_trip(who, round_trip);
-        round_trip > self.timeout / 4 && earlier <= self.timeout / 4
+    /// A replica has answered the question that has left at this time.
+    pub(super) fn note_round_trip(&mut self, who: usize, left_at: u64) {
+        self.peers.note_round_trip(who, left_at);
+        self.has_news = true;
+        self.update_at = 0;
     }
 
     /// Heartbeats have come or gone. `answering`: the replicas that are not silent.
@@ -446,14 +442,15 @@ impl Timing {
 impl<S: InnerMachine, F: Protocol> Server<S, F> {
     #[inline]
     pub(super) fn update_timing(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
-        if self.timing.spans.has_answers() {
-            self.timing.spans.end(now, self.timing.peers.timely());
-        }
         self.timing.peers.send_keepalives(now, |to| node.send_keepalive(to));
         if !self.timing.is_due(now) {
             return;
         }
 
+        // Another round trip shows at once whether the time-out is wrong.
+        if self.timing.has_news && self.timing.peers.end_round_trips(now, self.timing.timeout / 4) {
+            self.heartbeats.hurry();
+        }
         if self.clocks.is_due(now) {
             self.read_clocks(now);
         }
@@ -471,9 +468,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             self.follow_verdicts(&news, now);
         }
 
-        let Timing { delays, own, spans, .. } = &self.timing;
-        let round_trip = delays.majority_round_trip.max(spans.of_majority());
-        self.replica.update_window(now, round_trip, own.stall);
+        let Timing { delays, own, .. } = &self.timing;
+        self.replica.update_window(now, delays.majority_round_trip, own.stall);
 
         // The first deadline must not pass before it is known whether a slow member is needed.
         let divisor = if self.timing.longest_turn > self.timing.configured { 8 } else { 2 };

@@ -37,10 +37,6 @@ const JOURNAL_FACTOR: u64 = 4;
 /// Not every algorithm lets a process catch up.
 const MAX_LAG: u64 = 5_000_000_000;
 
-/// An algorithm that takes requests at a process reads them within so many rounds: two of the
-/// longest phases.
-const ROUNDS_TO_READ: u64 = 16;
-
 /// Why a run cannot go on.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RunError {
@@ -288,10 +284,11 @@ impl SegmentRun {
 
         self.proposer.set_majority(!replica.membership.voters().is_empty());
         let progress = self.proposer.progress(&*self.node, now);
-        if let Progress::Unread(_) = progress {
+        // A retry may be unread only because the algorithm still works on the first attempt.
+        if progress == Progress::Unread(Attempt::First) {
             let round = self.node.round().unwrap_or(0);
             let since = *self.unread_since.get_or_insert(round);
-            replica.set_passed_over(round >= since + ROUNDS_TO_READ);
+            replica.set_passed_over(round > since + self.node.rounds_per_phase());
         } else if self.unread_since.take().is_some() {
             replica.set_passed_over(false);
         }

@@ -28,6 +28,8 @@ struct Peer {
     sign: Sign,
     /// Of its last two heartbeats.
     round_trips: [u64; 2],
+    /// When the question has left that it has answered since the last turn.
+    answered: Option<u64>,
     turn: u64,
     /// The time of the first heartbeat since its last sign.
     asked_at: Option<u64>,
@@ -209,14 +211,24 @@ impl PeerDelays {
         }
     }
 
-    /// Returns the round trip before this one.
-    pub(super) fn add_round_trip(&mut self, who: usize, round_trip: u64) -> u64 {
-        let round_trips = &mut self.peers[who].round_trips;
-        let earlier = round_trips[0];
+    /// An answer comes with the time of the turn before, since which an idle replica has slept. So
+    /// its round trip [ends](PeerDelays::end_round_trips) with the next turn.
+    pub(super) fn note_round_trip(&mut self, who: usize, left_at: u64) {
+        self.peers[who].answered = Some(left_at);
+    }
 
-        // The first one counts at once, or the first slots would have far too short rounds.
-        *round_trips = [round_trip, if earlier == 0 { round_trip } else { earlier }];
-        earlier
+    /// Returns whether a round trip has become longer than `usual`.
+    pub(super) fn end_round_trips(&mut self, now: u64, usual: u64) -> bool {
+        let mut has_grown = false;
+        for peer in &mut self.peers {
+            let Some(left_at) = peer.answered.take() else { continue };
+            let (round_trip, earlier) = (now.saturating_sub(left_at), peer.round_trips[0]);
+
+            // The first one counts at once, or the first slots would have far too short rounds.
+            peer.round_trips = [round_trip, if earlier == 0 { round_trip } else { earlier }];
+            has_grown |= round_trip > usual && earlier <= usual;
+        }
+        has_grown
     }
 
     /// Calls `send` for each member whose keepalive is due.
