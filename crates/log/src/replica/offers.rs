@@ -100,16 +100,17 @@ impl<S: InnerMachine> Replica<S> {
         batches
     }
 
-    /// Whether the algorithm runs phase after phase here without reading the request.
+    /// Whether the algorithm has run a whole phase here without reading the request.
+    #[inline]
     pub(crate) fn set_passed_over(&mut self, is_passed_over: bool) {
         self.offers.relay.set_passed_over(is_passed_over);
     }
 
-    /// The algorithm has committed this request.
-    pub(crate) fn note_request(&mut self, request: &[Batch]) {
-        if request.last().is_some_and(|last| last.origin() == self.incarnation) {
-            self.offers.relay.is_needed = false;
-        }
+    /// The algorithm has committed this request. Returns whether this replica has offered it.
+    pub(crate) fn note_request(&mut self, request: &[Batch]) -> bool {
+        let is_own = request.last().is_some_and(|last| last.origin() == self.incarnation);
+        self.offers.relay.is_needed &= !is_own;
+        is_own
     }
 
     /// The algorithm has committed a batch, so the next request need not wait for the disk.
@@ -151,7 +152,9 @@ impl<S: InnerMachine> Replica<S> {
             bytes += batch.bytes().len();
             bytes <= max_bytes
         });
-        fitting.cloned().collect()
+        let batches = fitting.cloned().collect();
+        relay.note_sent(bytes, timeout);
+        batches
     }
 
     /// Another member has relayed these batches in the segment with this first slot.

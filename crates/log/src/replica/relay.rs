@@ -7,6 +7,7 @@
 use crate::batch::Batch;
 use crate::elapsed::Elapsed;
 use crate::ordering::stall_clock::STALL_TIMEOUTS;
+use heardof_node::meter::BULK;
 use std::collections::BTreeMap;
 
 /// Open batches are sent again after so many time-outs. The pause then doubles, up to the maximum.
@@ -59,7 +60,6 @@ impl Relay {
         self.oldest.take_if(|known| Some(known.number) != oldest);
         let Some(number) = oldest else { return false };
 
-        let min_pause = MIN_PAUSE_TIMEOUTS * timeout;
         let oldest = self.oldest.get_or_insert(Oldest {
             number,
             since: now,
@@ -72,15 +72,20 @@ impl Relay {
         oldest.send_at = oldest.send_at.min(now + MAX_PAUSE_TIMEOUTS * timeout);
 
         let may_be_slow = !oldest.is_passed_over && !oldest.elapsed.exceeds(SLOW_PAUSE_TIMEOUTS);
-        if now < oldest.send_at || may_be_slow && !self.is_needed {
-            return false;
-        }
-
-        oldest.send_at = now + (now - oldest.since).clamp(min_pause, MAX_PAUSE_TIMEOUTS * timeout);
-        self.is_needed = true;
-        true
+        now >= oldest.send_at && (self.is_needed || !may_be_slow)
     }
 
+    /// So many bytes were sent in this turn. Long batches may be on their way for long.
+    pub(super) fn note_sent(&mut self, bytes: usize, timeout: u64) {
+        let Some(oldest) = &mut self.oldest else { return };
+        let least = if bytes < BULK { MIN_PAUSE_TIMEOUTS } else { MAX_PAUSE_TIMEOUTS };
+        let age = oldest.turned_at - oldest.since;
+
+        oldest.send_at = oldest.turned_at + age.clamp(least * timeout, MAX_PAUSE_TIMEOUTS * timeout);
+        self.is_needed = true;
+    }
+
+    #[inline]
     pub(super) fn set_passed_over(&mut self, is_passed_over: bool) {
         self.oldest.iter_mut().for_each(|oldest| oldest.is_passed_over = is_passed_over);
     }

@@ -9,6 +9,7 @@
 
 mod early;
 mod forced_seal;
+mod neglect;
 mod segment_run;
 mod thrift;
 

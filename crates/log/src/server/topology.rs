@@ -90,6 +90,8 @@ pub(super) struct Topology {
     advice: Advice,
     /// The leader that was last out of reach, and when.
     missed_leader: Option<(Pid, u64)>,
+    /// Since when only a neighbour has a majority.
+    spoke_since: Option<u64>,
     /// Some neighbour certainly reaches a majority within this round trip.
     best: Option<u64>,
     distant_since: Option<u64>,
@@ -119,6 +121,7 @@ impl Topology {
             reached: vec![true; n],
             advice: Advice::default(),
             missed_leader: None,
+            spoke_since: None,
             best: None,
             distant_since: None,
             handed_over_at: 0,
@@ -378,6 +381,7 @@ impl Topology {
         let was_missed = |(leader, at)| Some(leader) == facts.leader && facts.now - at < lasting;
         let needs_detour =
             missed.is_some() || has_detour && self.missed_leader.is_some_and(was_missed);
+        let spoke_since = self.spoke_since.take().unwrap_or(facts.now);
         if has_majority && !needs_detour {
             return Access::Direct;
         }
@@ -385,7 +389,13 @@ impl Topology {
         let relay = self.relay(facts, has_majority).filter(|_| !injected(Bug::RelayUnused));
         match relay {
             Some(relay) if has_majority => Access::Detour(relay),
-            Some(relay) => Access::Spoke(relay),
+            Some(relay) => {
+                // If all links have become longer, the neighbour is about to report that, or the
+                // other answers are about to arrive.
+                self.spoke_since = Some(spoke_since);
+                let is_lasting = facts.now - spoke_since >= self.configured;
+                if is_lasting { Access::Spoke(relay) } else { Access::CutOff }
+            }
             None if has_majority => Access::Direct,
             None => Access::CutOff,
         }

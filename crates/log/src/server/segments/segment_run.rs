@@ -6,6 +6,7 @@
 //!                           └─────► the journal of the log ──► frames
 //! ```
 
+use super::neglect::Neglect;
 use crate::batch::Batch;
 use crate::disk::Disk;
 use crate::injected_bug::{Bug, injected};
@@ -72,12 +73,12 @@ fn has_uncommitted<S: InnerMachine>(replica: &Replica<S>) -> bool {
 pub(super) struct SegmentRun {
     seat: Seat,
     node: Box<dyn SegmentNode>,
+    rounds_per_phase: u64,
     max_bytes: u64,
     journal_bytes: u64,
     /// The time since which the run is behind the log without progress.
     lags_since: Option<u64>,
-    /// The round since which the request is unread.
-    unread_since: Option<u64>,
+    neglect: Neglect,
     /// The open request, and the committed batches from `next_slot` on.
     proposer: Proposer<Batches, BatchIds, Batch>,
     next_slot: u64,
@@ -96,11 +97,12 @@ impl SegmentRun {
         SegmentRun {
             next_slot: seat.segment.first,
             seat,
+            rounds_per_phase: node.rounds_per_phase(),
             node,
             max_bytes,
             journal_bytes: 0,
             lags_since: None,
-            unread_since: None,
+            neglect: Neglect::default(),
             proposer: Proposer::default(),
             scanned_round: None,
             bytes: 0,
@@ -222,7 +224,9 @@ impl SegmentRun {
             self.node.visit_committed(from, &mut |request| {
                 self.bytes += ENTRY_BYTES;
                 self.lags_since = None;
-                replica.note_request(&request.0);
+                if replica.note_request(&request.0) {
+                    self.neglect.note_commit();
+                }
                 for batch in request.0.iter() {
                     if self.is_sealed && !injected(Bug::AppliedAfterSeal) {
                         return;
@@ -284,14 +288,8 @@ impl SegmentRun {
 
         self.proposer.set_majority(!replica.membership.voters().is_empty());
         let progress = self.proposer.progress(&*self.node, now);
-        // A retry may be unread only because the algorithm still works on the first attempt.
-        if progress == Progress::Unread(Attempt::First) {
-            let round = self.node.round().unwrap_or(0);
-            let since = *self.unread_since.get_or_insert(round);
-            replica.set_passed_over(round > since + self.node.rounds_per_phase());
-        } else if self.unread_since.take().is_some() {
-            replica.set_passed_over(false);
-        }
+        let round = self.scanned_round.unwrap_or(0);
+        replica.set_passed_over(self.neglect.update(progress, round, self.rounds_per_phase));
 
         let attempt = match progress {
             _ if self.is_sealed => return None,
