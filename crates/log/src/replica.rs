@@ -99,6 +99,7 @@ use offers::Offers;
 use proposals::Proposals;
 use reads::{Question, ReadQueue};
 use recovery::Recovery;
+pub(crate) use relay::Neglect;
 use sessions::Sessions;
 use voting::Voting;
 use window::Window;

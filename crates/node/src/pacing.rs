@@ -419,6 +419,10 @@ impl Pacing {
         }
     }
 
+    pub(crate) fn reads_in_any_phase(&self) -> bool {
+        self.reads == Reads::Anywhere
+    }
+
     /// Notes that the algorithm has read a request in a phase with this coordinator.
     pub(crate) fn request_read(&mut self, coordinator: Pid) {
         self.course.has_read = true;

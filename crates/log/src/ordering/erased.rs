@@ -4,7 +4,6 @@
 use super::batches::Batches;
 use heardof_algorithms_log::{Raft, StableLog};
 use heardof_core::assumptions::{self, Assumption, Violation};
-use heardof_core::process::Rounds;
 use heardof_core::{Described, Pid, Process};
 use heardof_node::meter::Meter;
 use heardof_node::proposer::Target;
@@ -45,10 +44,10 @@ pub(crate) trait SegmentNode: Engine + Target<Batches> {
     fn hurry(&mut self);
     fn note_idle_peers(&mut self, are_idle: bool);
     fn is_spare(&self, peer: Pid) -> bool;
+    fn reads_in_any_phase(&self) -> bool;
     fn meter(&mut self) -> Meter<'_>;
     /// The current round; `None` if the algorithm has halted or panicked.
     fn round(&self) -> Option<u64>;
-    fn rounds_per_phase(&self) -> u64;
     /// Visits the requests in the committed entries from this index on. Returns how many entries
     /// there are in all.
     fn visit_committed(&self, from: usize, visit: &mut dyn FnMut(&Batches)) -> usize;
@@ -146,16 +145,16 @@ impl<P: Process<Request = Batches>> SegmentNode for Hosted<P, NoApp> {
         self.node.is_spare(peer)
     }
 
+    fn reads_in_any_phase(&self) -> bool {
+        self.node.reads_in_any_phase()
+    }
+
     fn meter(&mut self) -> Meter<'_> {
         self.node.meter()
     }
 
     fn round(&self) -> Option<u64> {
         self.node.live_round()
-    }
-
-    fn rounds_per_phase(&self) -> u64 {
-        P::Rounds::len() as u64
     }
 
     fn visit_committed(&self, from: usize, visit: &mut dyn FnMut(&Batches)) -> usize {

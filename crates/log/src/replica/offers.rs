@@ -8,7 +8,7 @@
 //! A batch stays until it is applied, also through a seal. To apply one twice does no harm: sessions
 //! drop its commands, and a barrier only comes later.
 
-use super::relay::Relay;
+use super::relay::{Neglect, Relay};
 use super::retry::Route;
 use super::seals::padding;
 use super::{Access, MOST, Replica};
@@ -100,17 +100,15 @@ impl<S: InnerMachine> Replica<S> {
         batches
     }
 
-    /// Whether the algorithm has run a whole phase here without reading the request.
-    #[inline]
-    pub(crate) fn set_passed_over(&mut self, is_passed_over: bool) {
-        self.offers.relay.set_passed_over(is_passed_over);
+    pub(crate) fn set_neglect(&mut self, neglect: Neglect) {
+        self.offers.relay.set_neglect(neglect);
     }
 
-    /// The algorithm has committed this request. Returns whether this replica has offered it.
-    pub(crate) fn note_request(&mut self, request: &[Batch]) -> bool {
-        let is_own = request.last().is_some_and(|last| last.origin() == self.incarnation);
-        self.offers.relay.is_needed &= !is_own;
-        is_own
+    /// The algorithm has committed this request.
+    pub(crate) fn note_request(&mut self, request: &[Batch]) {
+        if request.last().is_some_and(|last| last.origin() == self.incarnation) {
+            self.offers.relay.is_needed = false;
+        }
     }
 
     /// The algorithm has committed a batch, so the next request need not wait for the disk.

@@ -147,14 +147,14 @@ impl SegmentNode for FailingNode {
     fn is_spare(&self, peer: Pid) -> bool {
         self.node.is_spare(peer)
     }
+    fn reads_in_any_phase(&self) -> bool {
+        self.node.reads_in_any_phase()
+    }
     fn meter(&mut self) -> Meter<'_> {
         self.node.meter()
     }
     fn round(&self) -> Option<u64> {
         self.node.round().filter(|_| self.stop.is_none())
-    }
-    fn rounds_per_phase(&self) -> u64 {
-        self.node.rounds_per_phase()
     }
     fn visit_committed(&self, from: usize, visit: &mut dyn FnMut(&Batches)) -> usize {
         self.node.visit_committed(from, visit)

@@ -280,6 +280,11 @@ impl<P: Process> Node<P> {
         self.long_lived_place().map(|place| self.instances.get(place).round())
     }
 
+    /// Whether a long-lived instance has read a request in a phase that it did not coordinate.
+    pub fn reads_in_any_phase(&self) -> bool {
+        self.shared.pacing.as_ref().is_some_and(|pacing| pacing.reads_in_any_phase())
+    }
+
     /// Whether a long-lived instance leads, and its rounds do not wait for this peer at present. A
     /// driver may then delay the frames for it.
     pub fn is_spare(&self, peer: Pid) -> bool {

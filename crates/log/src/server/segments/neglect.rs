@@ -1,61 +1,48 @@
 //! Whether an algorithm passes over the request of this member. For example, Raft reads a request
-//! only at the candidate of a term.
-//!
-//! An algorithm that still has an earlier request of this member may be only slow. Copies for the
-//! other members would add to that.
+//! only at the candidate of a term, so five members that write would wait for each other's terms.
 
-use heardof_node::proposer::Progress;
+use crate::replica::Neglect;
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) enum Neglect {
-    #[default]
-    None,
-    /// The request waits since this round.
-    Since(u64),
-    /// The algorithm has read a request, and has committed none of this member since.
-    Excused,
+/// An algorithm that takes requests at a process reads them within so many rounds: two of the
+/// longest phases.
+const ROUNDS_TO_READ: u64 = 16;
+
+#[derive(Default)]
+pub(super) struct NeglectWatch {
+    /// The round since which the request is unread, and how many entries were committed then.
+    since: Option<(u64, usize)>,
 }
 
-impl Neglect {
-    /// Returns whether a whole phase of so many rounds has left the request unread.
-    #[inline]
-    pub(super) fn update(&mut self, progress: Progress, round: u64, rounds_per_phase: u64) -> bool {
-        *self = match (progress, *self) {
-            (Progress::Read | Progress::RetryDue, _) | (_, Neglect::Excused) => Neglect::Excused,
-            (Progress::Unread(_), Neglect::Since(since)) => Neglect::Since(since),
-            (Progress::Unread(_), Neglect::None) => Neglect::Since(round),
-            _ => Neglect::None,
-        };
-
-        // The round that had begun has not got the request.
-        matches!(*self, Neglect::Since(since) if round > since + rounds_per_phase)
+impl NeglectWatch {
+    /// The request is unread in this round, and so many entries are committed.
+    pub(super) fn judge(&mut self, round: u64, entries: usize) -> Neglect {
+        let (first_round, earlier_entries) = *self.since.get_or_insert((round, entries));
+        match () {
+            () if entries > earlier_entries => Neglect::Overtaken,
+            () if round >= first_round + ROUNDS_TO_READ => Neglect::Unread,
+            () => Neglect::None,
+        }
     }
 
-    /// The algorithm has committed a request of this member.
+    /// No request waits to be read. Returns whether one has.
     #[inline]
-    pub(super) fn note_commit(&mut self) {
-        *self = Neglect::None;
+    pub(super) fn reset(&mut self) -> bool {
+        self.since.take().is_some()
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use heardof_node::Attempt;
-
-    const UNREAD: Progress = Progress::Unread(Attempt::First);
 
     #[test]
-    fn only_an_algorithm_without_an_earlier_request_passes_one_over() {
-        let mut neglect = Neglect::default();
-        assert_eq!([3, 8, 9].map(|round| neglect.update(UNREAD, round, 5)), [false, false, true]);
+    fn rounds_and_commits_count_from_the_time_at_which_a_request_waits() {
+        let mut watch = NeglectWatch::default();
+        let found = [(40, 7), (55, 7), (56, 7)].map(|(round, entries)| watch.judge(round, entries));
+        assert_eq!(found, [Neglect::None, Neglect::None, Neglect::Unread]);
 
-        for (round, progress) in [(10, Progress::Read), (11, Progress::Idle), (12, UNREAD)] {
-            assert!(!neglect.update(progress, round, 5));
-        }
-        assert!(!neglect.update(UNREAD, 50, 5));
-
-        neglect.note_commit();
-        assert_eq!([51, 57].map(|round| neglect.update(UNREAD, round, 5)), [false, true]);
+        assert!(watch.reset());
+        let found = [(60, 8), (65, 9)].map(|(round, entries)| watch.judge(round, entries));
+        assert_eq!(found, [Neglect::None, Neglect::Overtaken]);
     }
 }

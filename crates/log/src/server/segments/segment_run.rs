@@ -6,7 +6,7 @@
 //!                           └─────► the journal of the log ──► frames
 //! ```
 
-use super::neglect::Neglect;
+use super::neglect::NeglectWatch;
 use crate::batch::Batch;
 use crate::disk::Disk;
 use crate::injected_bug::{Bug, injected};
@@ -14,7 +14,7 @@ use crate::journal::{RoundEntry, Seat};
 use crate::machine::InnerMachine;
 use crate::ordering::segment::Cause;
 use crate::ordering::{Batches, SegmentNode};
-use crate::replica::{Replica, RunEnd};
+use crate::replica::{Neglect, Replica, RunEnd};
 use heardof_core::Pid;
 use heardof_core::trace::Record;
 use heardof_node::meter::{Meter, NeededTurn};
@@ -73,12 +73,11 @@ fn has_uncommitted<S: InnerMachine>(replica: &Replica<S>) -> bool {
 pub(super) struct SegmentRun {
     seat: Seat,
     node: Box<dyn SegmentNode>,
-    rounds_per_phase: u64,
     max_bytes: u64,
     journal_bytes: u64,
     /// The time since which the run is behind the log without progress.
     lags_since: Option<u64>,
-    neglect: Neglect,
+    neglect: NeglectWatch,
     /// The open request, and the committed batches from `next_slot` on.
     proposer: Proposer<Batches, BatchIds, Batch>,
     next_slot: u64,
@@ -97,12 +96,11 @@ impl SegmentRun {
         SegmentRun {
             next_slot: seat.segment.first,
             seat,
-            rounds_per_phase: node.rounds_per_phase(),
             node,
             max_bytes,
             journal_bytes: 0,
             lags_since: None,
-            neglect: Neglect::default(),
+            neglect: NeglectWatch::default(),
             proposer: Proposer::default(),
             scanned_round: None,
             bytes: 0,
@@ -224,9 +222,7 @@ impl SegmentRun {
             self.node.visit_committed(from, &mut |request| {
                 self.bytes += ENTRY_BYTES;
                 self.lags_since = None;
-                if replica.note_request(&request.0) {
-                    self.neglect.note_commit();
-                }
+                replica.note_request(&request.0);
                 for batch in request.0.iter() {
                     if self.is_sealed && !injected(Bug::AppliedAfterSeal) {
                         return;
@@ -288,8 +284,13 @@ impl SegmentRun {
 
         self.proposer.set_majority(!replica.membership.voters().is_empty());
         let progress = self.proposer.progress(&*self.node, now);
-        let round = self.scanned_round.unwrap_or(0);
-        replica.set_passed_over(self.neglect.update(progress, round, self.rounds_per_phase));
+        // An algorithm that reads requests in any phase is only busy with an earlier one.
+        if matches!(progress, Progress::Unread(_)) && !self.node.reads_in_any_phase() {
+            let round = self.node.round().unwrap_or(0);
+            replica.set_neglect(self.neglect.judge(round, self.proposer.scanned()));
+        } else if self.neglect.reset() {
+            replica.set_neglect(Neglect::None);
+        }
 
         let attempt = match progress {
             _ if self.is_sealed => return None,

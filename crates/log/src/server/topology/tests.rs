@@ -24,7 +24,7 @@ fn cluster_with(
     };
 
     let mut all = Vec::from_iter(Pid::all(n).map(|me| Topology::new(me, n, TIMEOUT)));
-    for now in 0..3 {
+    for now in [0, 1, 2, 2 + TIMEOUT] {
         for me in 0..n {
             let contacts = Vec::from_iter((0..n).map(|who| contact(me, who)));
             let leader = Some(Pid::new(0));
