@@ -99,7 +99,6 @@ use offers::Offers;
 use proposals::Proposals;
 use reads::{Question, ReadQueue};
 use recovery::Recovery;
-pub(crate) use relay::Neglect;
 use sessions::Sessions;
 use voting::Voting;
 use window::Window;

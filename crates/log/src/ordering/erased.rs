@@ -4,6 +4,7 @@
 use super::batches::Batches;
 use heardof_algorithms_log::{Raft, StableLog};
 use heardof_core::assumptions::{self, Assumption, Violation};
+use heardof_core::process::Rounds;
 use heardof_core::{Described, Pid, Process};
 use heardof_node::meter::Meter;
 use heardof_node::proposer::Target;
@@ -48,6 +49,7 @@ pub(crate) trait SegmentNode: Engine + Target<Batches> {
     fn meter(&mut self) -> Meter<'_>;
     /// The current round; `None` if the algorithm has halted or panicked.
     fn round(&self) -> Option<u64>;
+    fn rounds_per_phase(&self) -> u64;
     /// Visits the requests in the committed entries from this index on. Returns how many entries
     /// there are in all.
     fn visit_committed(&self, from: usize, visit: &mut dyn FnMut(&Batches)) -> usize;
@@ -155,6 +157,10 @@ impl<P: Process<Request = Batches>> SegmentNode for Hosted<P, NoApp> {
 
     fn round(&self) -> Option<u64> {
         self.node.live_round()
+    }
+
+    fn rounds_per_phase(&self) -> u64 {
+        P::Rounds::len() as u64
     }
 
     fn visit_committed(&self, from: usize, visit: &mut dyn FnMut(&Batches)) -> usize {

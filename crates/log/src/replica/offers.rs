@@ -8,7 +8,7 @@
 //! A batch stays until it is applied, also through a seal. To apply one twice does no harm: sessions
 //! drop its commands, and a barrier only comes later.
 
-use super::relay::{Neglect, Relay};
+use super::relay::Relay;
 use super::retry::Route;
 use super::seals::padding;
 use super::{Access, MOST, Replica};
@@ -100,8 +100,9 @@ impl<S: InnerMachine> Replica<S> {
         batches
     }
 
-    pub(crate) fn set_neglect(&mut self, neglect: Neglect) {
-        self.offers.relay.set_neglect(neglect);
+    /// Whether the algorithm has run a whole phase here without reading the request.
+    pub(crate) fn set_passed_over(&mut self, is_passed_over: bool) {
+        self.offers.relay.set_passed_over(is_passed_over);
     }
 
     /// The algorithm has committed this request.

@@ -13,30 +13,11 @@ use std::collections::BTreeMap;
 /// Open batches are sent again after so many time-outs. The pause then doubles, up to the maximum.
 const MIN_PAUSE_TIMEOUTS: u64 = 3;
 const MAX_PAUSE_TIMEOUTS: u64 = 32;
+/// The first pause, unless the algorithm has passed them over. It may only be slow, and copies would
+/// add to that.
+const SLOW_PAUSE_TIMEOUTS: u64 = 24;
 /// A batch is carried for so many time-outs. Its sender may have withdrawn it, or may be gone.
 const CARRY_TIMEOUTS: u64 = 2 * MAX_PAUSE_TIMEOUTS;
-
-/// What shows that the algorithm passes over the request of this member.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Neglect {
-    /// Nothing. It may only be slow, and copies would add to that.
-    None,
-    /// It has run for some phases without reading the request.
-    Unread,
-    /// It has committed another request, and has still not read this one.
-    Overtaken,
-}
-
-impl Neglect {
-    /// After how many time-outs the open batches are first sent.
-    fn patience(self) -> u64 {
-        match self {
-            Neglect::None => 24,
-            Neglect::Unread => MIN_PAUSE_TIMEOUTS,
-            Neglect::Overtaken => 0,
-        }
-    }
-}
 
 #[derive(Default)]
 pub(super) struct Relay {
@@ -54,7 +35,8 @@ struct Oldest {
     /// How long it was open at the last turn, and when that was.
     elapsed: Elapsed,
     turned_at: u64,
-    neglect: Neglect,
+    /// The algorithm has run a whole phase without reading it, and has not read it since.
+    is_passed_over: bool,
 }
 
 struct Carried {
@@ -84,13 +66,13 @@ impl Relay {
             send_at: now,
             elapsed: Elapsed::default(),
             turned_at: now,
-            neglect: Neglect::None,
+            is_passed_over: false,
         });
         oldest.elapsed.add(now - std::mem::replace(&mut oldest.turned_at, now), timeout);
         oldest.send_at = oldest.send_at.min(now + MAX_PAUSE_TIMEOUTS * timeout);
 
-        now >= oldest.send_at
-            && (self.is_needed || oldest.elapsed.exceeds(oldest.neglect.patience()))
+        let may_be_slow = !oldest.is_passed_over && !oldest.elapsed.exceeds(SLOW_PAUSE_TIMEOUTS);
+        now >= oldest.send_at && (self.is_needed || !may_be_slow)
     }
 
     /// So many bytes were sent in this turn. Long batches may be on their way for long.
@@ -104,8 +86,9 @@ impl Relay {
         self.is_needed = true;
     }
 
-    pub(super) fn set_neglect(&mut self, neglect: Neglect) {
-        self.oldest.iter_mut().for_each(|oldest| oldest.neglect = neglect);
+    #[inline]
+    pub(super) fn set_passed_over(&mut self, is_passed_over: bool) {
+        self.oldest.iter_mut().for_each(|oldest| oldest.is_passed_over = is_passed_over);
     }
 
     pub(super) fn has_stalled(&self) -> bool {

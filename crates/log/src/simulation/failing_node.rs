@@ -156,6 +156,9 @@ impl SegmentNode for FailingNode {
     fn round(&self) -> Option<u64> {
         self.node.round().filter(|_| self.stop.is_none())
     }
+    fn rounds_per_phase(&self) -> u64 {
+        self.node.rounds_per_phase()
+    }
     fn visit_committed(&self, from: usize, visit: &mut dyn FnMut(&Batches)) -> usize {
         self.node.visit_committed(from, visit)
     }

@@ -1,33 +1,32 @@
 //! Whether an algorithm passes over the request of this member. For example, Raft reads a request
 //! only at the candidate of a term, so five members that write would wait for each other's terms.
 
-use crate::replica::Neglect;
-
-/// An algorithm that takes requests at a process reads them within so many rounds: two of the
-/// longest phases.
-const ROUNDS_TO_READ: u64 = 16;
-
-#[derive(Default)]
-pub(super) struct NeglectWatch {
-    /// The round since which the request is unread, and how many entries were committed then.
-    since: Option<(u64, usize)>,
+pub(super) struct Neglect {
+    rounds_per_phase: u64,
+    /// The first and the last round in which the request was seen unread.
+    unread: Option<(u64, u64)>,
 }
 
-impl NeglectWatch {
-    /// The request is unread in this round, and so many entries are committed.
-    pub(super) fn judge(&mut self, round: u64, entries: usize) -> Neglect {
-        let (first_round, earlier_entries) = *self.since.get_or_insert((round, entries));
-        match () {
-            () if entries > earlier_entries => Neglect::Overtaken,
-            () if round >= first_round + ROUNDS_TO_READ => Neglect::Unread,
-            () => Neglect::None,
-        }
+impl Neglect {
+    pub(super) fn new(rounds_per_phase: u64) -> Neglect {
+        Neglect { rounds_per_phase, unread: None }
+    }
+
+    /// The request is unread in this round. Returns whether it has been so for a whole phase.
+    pub(super) fn note_unread(&mut self, round: u64) -> bool {
+        // Skipped phases take no time, and lead to one that reads the request.
+        let unread = self.unread.filter(|(_, last)| round <= last + self.rounds_per_phase);
+        let first = unread.map_or(round, |(first, _)| first);
+        self.unread = Some((first, round));
+
+        // The round that had begun has not got the request.
+        round > first + self.rounds_per_phase
     }
 
     /// No request waits to be read. Returns whether one has.
     #[inline]
     pub(super) fn reset(&mut self) -> bool {
-        self.since.take().is_some()
+        self.unread.take().is_some()
     }
 }
 
@@ -36,13 +35,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rounds_and_commits_count_from_the_time_at_which_a_request_waits() {
-        let mut watch = NeglectWatch::default();
-        let found = [(40, 7), (55, 7), (56, 7)].map(|(round, entries)| watch.judge(round, entries));
-        assert_eq!(found, [Neglect::None, Neglect::None, Neglect::Unread]);
+    fn only_a_whole_phase_that_has_run_passes_a_request_over() {
+        let mut neglect = Neglect::new(5);
+        assert_eq!([3, 8, 9].map(|round| neglect.note_unread(round)), [false, false, true]);
 
-        assert!(watch.reset());
-        let found = [(60, 8), (65, 9)].map(|(round, entries)| watch.judge(round, entries));
-        assert_eq!(found, [Neglect::None, Neglect::Overtaken]);
+        assert!(neglect.reset());
+        assert_eq!([13, 25, 27].map(|round| neglect.note_unread(round)), [false; 3]);
     }
 }

@@ -6,7 +6,7 @@
 //!                           └─────► the journal of the log ──► frames
 //! ```
 
-use super::neglect::NeglectWatch;
+use super::neglect::Neglect;
 use crate::batch::Batch;
 use crate::disk::Disk;
 use crate::injected_bug::{Bug, injected};
@@ -14,7 +14,7 @@ use crate::journal::{RoundEntry, Seat};
 use crate::machine::InnerMachine;
 use crate::ordering::segment::Cause;
 use crate::ordering::{Batches, SegmentNode};
-use crate::replica::{Neglect, Replica, RunEnd};
+use crate::replica::{Replica, RunEnd};
 use heardof_core::Pid;
 use heardof_core::trace::Record;
 use heardof_node::meter::{Meter, NeededTurn};
@@ -77,7 +77,7 @@ pub(super) struct SegmentRun {
     journal_bytes: u64,
     /// The time since which the run is behind the log without progress.
     lags_since: Option<u64>,
-    neglect: NeglectWatch,
+    neglect: Neglect,
     /// The open request, and the committed batches from `next_slot` on.
     proposer: Proposer<Batches, BatchIds, Batch>,
     next_slot: u64,
@@ -95,12 +95,12 @@ impl SegmentRun {
     pub(super) fn new(seat: Seat, node: Box<dyn SegmentNode>, max_bytes: u64) -> Self {
         SegmentRun {
             next_slot: seat.segment.first,
+            neglect: Neglect::new(node.rounds_per_phase()),
             seat,
             node,
             max_bytes,
             journal_bytes: 0,
             lags_since: None,
-            neglect: NeglectWatch::default(),
             proposer: Proposer::default(),
             scanned_round: None,
             bytes: 0,
@@ -287,9 +287,9 @@ impl SegmentRun {
         // An algorithm that reads requests in any phase is only busy with an earlier one.
         if matches!(progress, Progress::Unread(_)) && !self.node.reads_in_any_phase() {
             let round = self.node.round().unwrap_or(0);
-            replica.set_neglect(self.neglect.judge(round, self.proposer.scanned()));
+            replica.set_passed_over(self.neglect.note_unread(round));
         } else if self.neglect.reset() {
-            replica.set_neglect(Neglect::None);
+            replica.set_passed_over(false);
         }
 
         let attempt = match progress {
