@@ -105,9 +105,12 @@ impl<S: InnerMachine> Replica<S> {
         self.offers.relay.set_passed_over(is_passed_over);
     }
 
-    /// The algorithm has committed this request.
-    pub(crate) fn note_request(&mut self, request: &[Batch]) {
-        if request.last().is_some_and(|last| last.origin() == self.incarnation) {
+    /// The algorithm has committed this request. If members `take_turns` and this one has carried
+    /// batches of others, its next request would have to wait for theirs.
+    pub(crate) fn note_request(&mut self, request: &[Batch], take_turns: bool) {
+        let is_own =
+            |batch: Option<&Batch>| batch.is_some_and(|it| it.origin() == self.incarnation);
+        if is_own(request.last()) && (!take_turns || is_own(request.first())) {
             self.offers.relay.is_needed = false;
         }
     }
@@ -138,9 +141,10 @@ impl<S: InnerMachine> Replica<S> {
         let Offers { open, relay, .. } = &mut self.offers;
         let oldest = open.front().filter(|_| waits).map(Batch::number);
 
-        // A slow member is not heard. Its long batches can wait: its delegate has their commands.
+        // A slow member is not heard. Its commands can wait, because its delegate has them.
         relay.is_needed |= self.commands.retry.delegate.is_some()
             && oldest.is_some()
+            && open.iter().any(|batch| !batch.has_commands())
             && open.iter().all(|batch| batch.bytes().len() < BULK);
         if !relay.turn(oldest, self.leadership.timer.awake, timeout) {
             return vec![];

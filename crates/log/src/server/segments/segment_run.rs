@@ -222,7 +222,7 @@ impl SegmentRun {
             self.node.visit_committed(from, &mut |request| {
                 self.bytes += ENTRY_BYTES;
                 self.lags_since = None;
-                replica.note_request(&request.0);
+                replica.note_request(&request.0, !self.node.reads_in_any_phase());
                 for batch in request.0.iter() {
                     if self.is_sealed && !injected(Bug::AppliedAfterSeal) {
                         return;
