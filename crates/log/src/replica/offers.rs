@@ -14,6 +14,7 @@ use super::seals::padding;
 use super::{Access, MOST, Replica};
 use crate::batch::Batch;
 use crate::machine::InnerMachine;
+use crate::message::MAX_MESSAGE_BYTES;
 use crate::ordering::segment::Marker;
 use heardof_node::meter::BULK;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -23,6 +24,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 const MAX_REQUEST_BATCHES: usize = 32;
 /// How many questions may wait for a barrier. The others are asked again.
 const MAX_BARRIERS: usize = 256;
+/// So many bytes of batches are relayed at once.
+const MAX_RELAYED: usize = MAX_MESSAGE_BYTES / 2;
 
 #[derive(Default)]
 pub(super) struct Offers {
@@ -102,7 +105,10 @@ impl<S: InnerMachine> Replica<S> {
 
     /// Whether the algorithm has run a whole phase here without reading the request.
     pub(crate) fn set_passed_over(&mut self, is_passed_over: bool) {
-        self.offers.relay.set_passed_over(is_passed_over);
+        // The others would spend their turns on parts of a long request.
+        let is_short = || self.request().map(|it| it.bytes().len()).sum::<usize>() <= MAX_RELAYED;
+        let needs_relay = is_passed_over && is_short();
+        self.offers.relay.set_passed_over(needs_relay);
     }
 
     /// The algorithm has committed this request. If members `take_turns` and this one has carried
@@ -135,7 +141,7 @@ impl<S: InnerMachine> Replica<S> {
 
     /// The first open batches, if the other members are to carry them now. They include committed
     /// ones: a crash may revoke that commit, and a request must have no gap.
-    pub(crate) fn batches_to_relay(&mut self, timeout: u64, max_bytes: usize) -> Vec<Batch> {
+    pub(crate) fn batches_to_relay(&mut self, timeout: u64) -> Vec<Batch> {
         self.withdraw_seal();
         let waits = self.request().next().is_some() && !self.membership.voters().is_empty();
         let Offers { open, relay, .. } = &mut self.offers;
@@ -153,7 +159,7 @@ impl<S: InnerMachine> Replica<S> {
         let mut bytes = 0;
         let fitting = open.iter().take_while(|batch| {
             bytes += batch.bytes().len();
-            bytes <= max_bytes
+            bytes <= MAX_RELAYED
         });
         let batches = fitting.cloned().collect();
         relay.note_sent(bytes, timeout);

@@ -14,7 +14,7 @@ use crate::cluster::members::Members;
 use crate::config::settings::{Listen, Settings};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
-use crate::message::{HELLO, MAX_MESSAGE_BYTES, Message};
+use crate::message::{HELLO, Message};
 use crate::platform::network::Network;
 use heardof_core::Pid;
 use heardof_core::value::encoded;
@@ -186,7 +186,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
 
     /// Sends the other voters the batches that the algorithm does not commit when it gets them here.
     pub(super) fn relay(&mut self, clients: &mut impl Network) {
-        let batches = self.replica.batches_to_relay(self.timing.timeout(), MAX_MESSAGE_BYTES / 2);
+        let batches = self.replica.batches_to_relay(self.timing.timeout());
         if !batches.is_empty() {
             let voters = self.replica.membership.voters().to_vec();
             let others = self.peers.others().filter(|who| voters.contains(&Pid::new(*who)));
