@@ -23,6 +23,7 @@ use crate::cluster::SKIPPED_SLOTS;
 use crate::config::settings::Settings;
 use crate::deployment::aborted::Aborted;
 use crate::deployment::lineage::Lineage;
+use crate::deployment::lineage::succession::Succession;
 use crate::deployment::panics::Previewed;
 use crate::encoding::{DecodeError, decode_command, encode_command};
 use crate::machine::{FaultCell, InnerMachine};
@@ -128,6 +129,7 @@ impl<S: Replicated> Machine<S> {
         let notes = Notes::of(env, settings);
         let records = notes.as_ref().map(|notes| Records::open(notes, id));
         let was_closed = records.as_ref().is_some_and(|records| records.progress.is_closed());
+        let replaced = records.as_ref().and_then(|records| records.progress.replaced_program());
 
         let mut machine = Self {
             head: Head::default(),
@@ -146,7 +148,7 @@ impl<S: Replicated> Machine<S> {
             records,
             lineage: Lineage::new(id, remedies.accepts_changed_results, was_closed),
             has_exceptions: true,
-            dealings: Dealings::new(env.system.monotonic_time()),
+            dealings: Dealings::new(Succession::new(replaced), env.system.monotonic_time()),
             is_replaying: true,
             unanswered: remedies.unanswered,
             founding: Founding::new(notes.as_ref(), events),

@@ -1,5 +1,5 @@
 //! The file `progress`, from which a run learns how far the earlier ones have come. It is overwritten
-//! in place without a sync. So it survives the end of a process, and after a power failure it may be
+//! in place, mostly without a sync. So it survives the end of a process, and after a power failure it may be
 //! old or damaged, which only makes the next run know less.
 //!
 //! ```text
@@ -42,6 +42,8 @@ struct Content {
 pub(crate) struct ProgressFile {
     note: LogNote,
     content: Content,
+    /// The program of the last run, if it is another one.
+    replaced: Option<ProgramId>,
     /// What the file has. A start that is refused writes nothing, so this is `None` during the replay.
     written: Option<Content>,
     /// The attestation of an earlier run, until this one has come there.
@@ -58,6 +60,7 @@ impl ProgressFile {
         let body = note.read(FORMAT).ok().flatten();
         let mut content = body.and_then(|body| Content::parse(&body)).unwrap_or_default();
 
+        let replaced = content.program.filter(|last| *last != program);
         if content.program != Some(program) {
             // If this program is refused for its results, it must be after a power failure, too.
             let attested = content.attested.inspect(|_| note.sync());
@@ -74,12 +77,17 @@ impl ProgressFile {
         ProgressFile {
             note,
             content,
+            replaced,
             written: None,
             expected,
             recorded,
             ready_since: None,
             has_failed: false,
         }
+    }
+
+    pub(crate) fn replaced_program(&self) -> Option<ProgramId> {
+        self.replaced
     }
 
     /// An earlier run knew that the reference program had come to this index, without an open inquiry.
@@ -134,6 +142,12 @@ impl ProgressFile {
         self.note.remove_if_stale();
         self.content.starts = self.content.starts.saturating_add(may_die.into());
         self.written = Some(Content::default());
+
+        // The members will count on this program. The next run must know that after a power failure.
+        if self.replaced.is_some() {
+            self.store();
+            self.note.sync();
+        }
     }
 
     /// Writes what has changed. Only the first of several failures in a row is reported.

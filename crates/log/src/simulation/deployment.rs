@@ -510,18 +510,21 @@ impl Deployment {
 #[cfg(test)]
 mod tests {
     use super::super::sample::assert_covered;
+    use super::super::world::Host;
     use super::*;
+    use std::cell::Cell;
+
+    const THREE_MEMBERS: Shape = Shape {
+        replicas: 3,
+        has_disks: true,
+        is_typed: true,
+        has_store: false,
+        size_divisor: 1 << 12,
+    };
 
     #[test]
     fn a_verdict_does_not_wait_for_a_proposer_that_waits_for_a_state() {
-        let shape = Shape {
-            replicas: 3,
-            has_disks: true,
-            is_typed: true,
-            has_store: false,
-            size_divisor: 1 << 12,
-        };
-        let mut world = World::new(0, shape);
+        let mut world = World::new(0, THREE_MEMBERS);
         world.use_orderings(orderings_named("slots"));
         world.make_whole();
         world.write_more(5);
@@ -531,6 +534,68 @@ mod tests {
         world.write_more(5);
         world.check();
         assert!(world.oracle.borrow().coverage.contains_key("panics whose proposer is behind"));
+    }
+
+    /// An idle cluster in which host 0 has a new program, and host 1 has just started with it.
+    fn before_a_hand_over(ordering: &str) -> World {
+        let mut world = World::new(0, THREE_MEMBERS);
+        world.use_orderings(orderings_named(ordering));
+        world.make_whole();
+        world.write_more(5);
+        world.check();
+
+        for host in [0, 1] {
+            world.recover("not all members become ready", are_ready);
+            world.terminate(host);
+            world.hosts[host].program = Program::Repaired;
+            world.start(host);
+        }
+        world
+    }
+
+    /// How many events the simulation needs until a member has applied the hand-over.
+    fn events_until_hand_over(ordering: &str) -> u64 {
+        let mut world = before_a_hand_over(ordering);
+        let is_handed_over = |host: &Host| host.view().reference == Some(Program::Repaired.id());
+
+        let events = Cell::new(0);
+        let has_happened = world.run_until(PATIENCE, |world| {
+            events.update(|count| count + 1);
+            world.hosts.iter().any(is_handed_over)
+        });
+        assert!(has_happened, "no member hands over:\n{}", world.describe());
+        events.get() - 1
+    }
+
+    /// Hosts 1 and 0 get the earlier program after so many events, and clients write at once.
+    fn roll_back_after(events: u64, ordering: &str, crash: Option<Crash>) {
+        let mut world = before_a_hand_over(ordering);
+        let left = Cell::new(events);
+        world.run_until(PATIENCE, |_| left.replace(left.get().saturating_sub(1)) == 0);
+
+        for host in [1, 0] {
+            match crash {
+                Some(crash) => world.crash(host, crash),
+                None => world.terminate(host),
+            }
+            world.hosts[host].program = Program::Defective;
+            world.start(host);
+        }
+        world.load = Some(MS);
+        world.check();
+    }
+
+    /// The new program has answered nothing, so no member may stop and ask for it.
+    #[test]
+    fn no_command_follows_a_hand_over_that_a_rollback_has_overtaken() {
+        for ordering in ["slots", "stable_log"] {
+            let events = events_until_hand_over(ordering);
+            for crash in [None, Some(Crash::Process), Some(Crash::Power)] {
+                for lead in [5, 12, 20] {
+                    roll_back_after(events - lead, ordering, crash);
+                }
+            }
+        }
     }
 
     #[test]

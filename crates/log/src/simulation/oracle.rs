@@ -39,6 +39,8 @@ pub(super) struct View {
     pub(super) term_start: u64,
     #[cfg(test)]
     pub(super) log_time: Option<u64>,
+    #[cfg(test)]
+    pub(super) reference: Option<crate::program_id::ProgramId>,
     /// The time and the offset in its applied slots.
     pub(super) applied_clock: (u64, i64),
     pub(super) cluster: Option<ClusterId>,
@@ -75,6 +77,8 @@ impl View {
             term_start: replica.term_start(),
             #[cfg(test)]
             log_time: replica.log_time(),
+            #[cfg(test)]
+            reference: replica.machine().program().and_then(|report| report.status.reference),
             applied_clock: replica.applied_clock(),
             cluster: replica.charter().map(|charter| charter.id),
             live_instances,

@@ -73,9 +73,9 @@ enum Bid {
 }
 
 impl<S: Replicated> Dealings<S> {
-    pub(super) fn new(now: u64) -> Self {
+    pub(super) fn new(succession: Succession, now: u64) -> Self {
         Dealings {
-            succession: Succession::default(),
+            succession,
             bid: Bid::None,
             pending: None,
             bequest: None,
@@ -156,7 +156,8 @@ impl<S: Replicated> Machine<S> {
             let yields = matches!(dealings.bid, Bid::Proposed(it) if it.program != lineage.id);
             let is_behind =
                 dealings.survey.authorities(term + 1).any(|it| it.report.status.id != lineage.id);
-            let holds = yields || is_behind || dealings.unstored.is_some();
+            let renews = dealings.succession.needs_renewal(lineage, &dealings.survey);
+            let holds = yields || renews || is_behind || dealings.unstored.is_some();
             return if holds { Route::Hold } else { Route::Log };
         }
 
@@ -264,6 +265,7 @@ impl<S: Replicated> Machine<S> {
             self.lineage.keep_tally(!self.is_replaying, self.last_command);
         }
         if let Some(program) = self.lineage.reference().filter(|_| !self.is_replaying) {
+            self.dealings.succession.note_term();
             self.warnings.reference(program, self.lineage.id);
         }
         self.follow_lineage();

@@ -3,6 +3,11 @@
 //!
 //! A hand-over is safe at any time: it changes no state. These rules only keep it rare, and keep a
 //! replayed state from becoming the reference while an exact one can be had.
+//!
+//! Only the new program knows the results of the commands that follow a hand-over in the log. So a
+//! member proposes no command in a term in which it may have been counted for another program. After
+//! a rollback it first *renews* the term, with a hand-over to the same program. Only the first
+//! takeover of a term counts, so a hand-over that is still under way precedes the renewal or is void.
 
 use super::Lineage;
 use crate::machine::programs::{ProgramReport, ProgramSurvey, Rank};
@@ -24,10 +29,11 @@ pub(crate) enum Decision {
     GiveUp,
 }
 
-#[derive(Default)]
 pub(crate) struct Succession {
     /// The term without an authority, and since when it has none.
     vacancy: Option<(u64, u64)>,
+    /// The other program that the last run of this replica has reported, until a term begins.
+    replaced: Option<ProgramId>,
 }
 
 /// The program of a majority of the members, among these reports. Release 0.1.7 cannot be handed one.
@@ -41,6 +47,25 @@ pub(crate) fn common_program<'a>(
 }
 
 impl Succession {
+    pub(crate) fn new(replaced: Option<ProgramId>) -> Succession {
+        Succession { vacancy: None, replaced }
+    }
+
+    /// This run has seen a term begin, so no hand-over of an earlier term counts any more.
+    pub(crate) fn note_term(&mut self) {
+        self.replaced = None;
+    }
+
+    /// Whether an authority has to renew its term before it proposes a command.
+    pub(crate) fn needs_renewal(&self, lineage: &Lineage, survey: &ProgramSurvey) -> bool {
+        // Release 0.1.7 takes every takeover for a change of the state.
+        let has_earlier_release = || {
+            lineage.term().is_some_and(|term| term.is_earlier())
+                || survey.reports().any(|it| it.details.is_none())
+        };
+        self.replaced.is_some() && survey.is_member && !has_earlier_release()
+    }
+
     /// `is_awaited`: commands of this replica wait.
     pub(crate) fn review(
         &mut self,
@@ -61,13 +86,17 @@ impl Succession {
             return Decision::Wait;
         }
         if lineage.is_authority() {
-            let readers = all.clone().filter(|it| it.has_joined());
+            // A report from before a renewal may be that of a run that has been replaced.
+            let readers = all.clone().filter(|it| it.has_joined() && it.term == own.term);
             let successor = common_program(readers, survey.members).filter(|id| *id != lineage.id);
             // The rules of release 0.1.7 end when no member has it any more.
             let is_outdated = lineage.term().is_some_and(|term| term.is_earlier())
                 && is_complete
                 && all.clone().all(|it| it.details.is_some());
-            let next = successor.or(is_outdated.then_some(lineage.id));
+            // The members drop their bequests at a takeover, so the state has to be stored first.
+            let is_stored = own.details.is_some_and(|details| details.is_stored);
+            let renews = is_outdated || is_stored && self.needs_renewal(lineage, survey);
+            let next = successor.or(renews.then_some(lineage.id));
             return next.map_or(Decision::Wait, Decision::HandOver);
         }
 

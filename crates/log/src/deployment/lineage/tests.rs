@@ -1,6 +1,9 @@
 //! The rules of a lineage, as scripts. Program 1 is the reference from index 1 on.
 
+use super::succession::{Decision, Succession};
 use super::*;
+use crate::machine::programs::{Details, Peer, ProgramReport, ProgramSurvey};
+use crate::program_id::ProgramStatus;
 
 fn term(index: u64, program: u64, version: u16) -> ProgramTerm {
     let takeover = Takeover { previous: 0, program: ProgramId(program), is_replayed: false };
@@ -69,4 +72,49 @@ fn only_a_state_of_the_reference_program_counts() {
     ] {
         assert_eq!(follow(script), expected, "{script}");
     }
+}
+
+/// The report of a member that has joined this term, and has stored its state.
+fn report(program: u64, term: u64) -> ProgramReport {
+    let status = ProgramStatus { id: ProgramId(program), reference: None, differences: 0 };
+    let rank = if program == 1 { Rank::Authority } else { Rank::Exact };
+    let details = Details { has_joined: true, is_stored: true, ..Details::default() };
+    ProgramReport { status, term, rank, details: Some(details) }
+}
+
+/// What an authority with program 1 decides in term 5, and whether it holds its commands.
+fn review(succession: &mut Succession, peers: [ProgramReport; 2]) -> (Decision, bool) {
+    let mut lineage = Lineage::new(ProgramId(1), false, false);
+    lineage.install(Some(term(5, 1, Takeover::VERSION)), 10);
+
+    let peers = Vec::from_iter((1..).zip(peers).map(|(who, report)| Peer { who, report }));
+    let survey = ProgramSurvey {
+        peers,
+        members: 3,
+        is_member: true,
+        is_serving: true,
+        ..Default::default()
+    };
+    let decision = succession.review(&lineage, (&report(1, 5), &survey), false, 0);
+    (decision, succession.needs_renewal(&lineage, &survey))
+}
+
+#[test]
+fn a_member_renews_the_term_once_after_a_rollback() {
+    let peers = [report(1, 5), report(2, 5)];
+    let mut succession = Succession::new(Some(ProgramId(2)));
+    assert_eq!(review(&mut succession, peers), (Decision::HandOver(ProgramId(1)), true));
+
+    let earlier_release = ProgramReport { details: None, ..report(2, 5) };
+    assert_eq!(review(&mut succession, [report(1, 5), earlier_release]), (Decision::Wait, false));
+
+    succession.note_term();
+    assert_eq!(review(&mut succession, peers), (Decision::Wait, false));
+}
+
+#[test]
+fn only_reports_of_the_present_term_count_for_a_hand_over() {
+    let decide = |term| review(&mut Succession::new(None), [report(2, 5), report(2, term)]).0;
+    assert_eq!(decide(5), Decision::HandOver(ProgramId(2)));
+    assert_eq!(decide(1), Decision::Wait);
 }
