@@ -2,8 +2,11 @@
 //! if 2 MB are decided in a round trip of 100 ms, 4 MB of commands may be under way, and a slot that
 //! is not full follows the last one after 2 ms.
 
+mod trial;
+
 use super::WINDOW;
 use heardof_node::turn::SHORTEST_SLEEP;
+use trial::Trial;
 
 /// So many bytes of commands may always be under way. That keeps a local log busy; more would only
 /// wait longer.
@@ -12,8 +15,9 @@ pub(super) const MIN_BYTES: usize = 1 << 20;
 const MAX_BYTES: usize = 8 << 20;
 /// A log that has passed fewer bytes has not lengthened a round trip by much.
 const LIGHT_BYTES: usize = MIN_BYTES / 4;
-/// No round trip counts as longer, in nanoseconds.
-const MAX_ROUND_TRIP: u64 = 1_000_000_000;
+const SECOND: u64 = 1_000_000_000;
+/// No round trip counts as longer.
+const MAX_ROUND_TRIP: u64 = SECOND;
 /// The rate is measured over a round trip, and at least over this time.
 const MIN_PERIOD: u64 = SHORTEST_SLEEP.as_nanos() as u64;
 /// So many open slots need no pacing, and a round trip has so many further ones. The rest of the
@@ -26,6 +30,7 @@ const PACED_SLOTS: u64 = WINDOW * 3 / 4;
 pub(crate) struct Window {
     /// The last round trip within a majority that no queue has lengthened, or a shorter one since.
     round_trip: Option<u64>,
+    trial: Trial,
     /// When the current period has begun, and how many bytes the log had then.
     period: (u64, u64),
     /// The bytes that are decided in that round trip: the most, slowly forgotten.
@@ -77,6 +82,10 @@ impl Window {
         // A window that followed a queue of its own would grow without end on a narrow link.
         if bytes.saturating_add(facts.open_bytes as u64) < LIGHT_BYTES as u64 {
             *round_trip = measured;
+            self.trial = Trial::default();
+        } else {
+            let rate = bytes.saturating_mul(SECOND) / elapsed;
+            *round_trip = self.trial.review(*round_trip, measured, rate);
         }
 
         let sample = bytes.saturating_mul(*round_trip) / elapsed;
@@ -129,12 +138,13 @@ mod tests {
     const IDLE: Facts =
         Facts { now: 0, round_trip: 0, turn: 0, log_bytes: 0, open_bytes: 0, forwards: false };
 
-    /// The largest window of a leader that keeps it full for a minute, on a link with this round
-    /// trip and so many bytes a second. Heartbeats wait in the same queue.
-    fn largest_window(round_trip: u64, rate: u64) -> usize {
+    /// The window in each millisecond of a leader that keeps it full for a minute, on a link with so
+    /// many bytes a second. Its round trip changes when the load begins. Heartbeats wait in the same
+    /// queue.
+    fn windows((idle_round_trip, round_trip): (u64, u64), rate: u64) -> Vec<usize> {
         let mut window = Window::default();
-        let mut facts = Facts { round_trip, ..IDLE };
-        let mut largest = 0;
+        let mut facts = Facts { round_trip: idle_round_trip, ..IDLE };
+        let mut sizes = vec![];
 
         for millis in 0..60_000 {
             facts.now = millis * MS;
@@ -145,9 +155,28 @@ mod tests {
                 facts.log_bytes += bytes * MS / facts.round_trip;
             }
             window.update(facts);
-            largest = largest.max(window.bytes());
+            sizes.push(window.bytes());
         }
-        largest
+        sizes
+    }
+
+    fn largest_window(round_trip: u64, rate: u64) -> usize {
+        windows((round_trip, round_trip), rate).into_iter().max().expect("time passes")
+    }
+
+    #[test]
+    fn a_link_that_becomes_longer_under_load_gets_its_window() {
+        let sizes = windows((MS, 150 * MS), 1_000_000_000);
+        assert!(sizes[3000..].iter().all(|size| *size == MAX_BYTES));
+    }
+
+    #[test]
+    fn a_queue_gets_a_larger_window_only_on_trial() {
+        let sizes = windows((MS, MS), 10 * MB as u64);
+        assert!(sizes.iter().all(|size| *size < 5 * MB / 2));
+
+        let larger = sizes.iter().filter(|size| **size > MIN_BYTES).count();
+        assert!((1..sizes.len() / 8).contains(&larger), "{larger}");
     }
 
     #[test]
