@@ -8,13 +8,12 @@
 //! A batch stays until it is applied, also through a seal. To apply one twice does no harm: sessions
 //! drop its commands, and a barrier only comes later.
 
-use super::relay::Relay;
+use super::relay::{Need, Relay};
 use super::retry::Route;
 use super::seals::padding;
 use super::{Access, MOST, Replica};
 use crate::batch::Batch;
 use crate::machine::InnerMachine;
-use crate::message::MAX_MESSAGE_BYTES;
 use crate::ordering::segment::Marker;
 use heardof_node::meter::BULK;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -24,8 +23,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 const MAX_REQUEST_BATCHES: usize = 32;
 /// How many questions may wait for a barrier. The others are asked again.
 const MAX_BARRIERS: usize = 256;
-/// So many bytes of batches are relayed at once.
-const MAX_RELAYED: usize = MAX_MESSAGE_BYTES / 2;
 
 #[derive(Default)]
 pub(super) struct Offers {
@@ -103,21 +100,19 @@ impl<S: InnerMachine> Replica<S> {
         batches
     }
 
-    /// Whether the algorithm has run a whole phase here without reading the request.
-    pub(crate) fn set_passed_over(&mut self, is_passed_over: bool) {
-        // The others would spend their turns on parts of a long request.
-        let is_short = || self.request().map(|it| it.bytes().len()).sum::<usize>() <= MAX_RELAYED;
-        let needs_relay = is_passed_over && is_short();
-        self.offers.relay.set_passed_over(needs_relay);
+    /// The algorithm has run a whole phase here without reading the request.
+    pub(crate) fn note_passed_over(&mut self) {
+        let need = &mut self.offers.relay.need;
+        *need = Need::Short.max(*need);
     }
 
     /// The algorithm has committed this request. If members `take_turns` and this one has carried
     /// batches of others, its next request would have to wait for theirs.
     pub(crate) fn note_request(&mut self, request: &[Batch], take_turns: bool) {
-        let is_own =
-            |batch: Option<&Batch>| batch.is_some_and(|it| it.origin() == self.incarnation);
-        if is_own(request.last()) && (!take_turns || is_own(request.first())) {
-            self.offers.relay.is_needed = false;
+        let is_own = |batch: &Batch| batch.origin() == self.incarnation;
+        if request.last().is_some_and(is_own) {
+            let has_rivals = take_turns && !request.iter().all(is_own);
+            self.offers.relay.need = if has_rivals { Need::Short } else { Need::None };
         }
     }
 
@@ -145,25 +140,16 @@ impl<S: InnerMachine> Replica<S> {
         self.withdraw_seal();
         let waits = self.request().next().is_some() && !self.membership.voters().is_empty();
         let Offers { open, relay, .. } = &mut self.offers;
-        let oldest = open.front().filter(|_| waits).map(Batch::number);
 
         // A slow member is not heard. Its commands can wait, because its delegate has them.
-        relay.is_needed |= self.commands.retry.delegate.is_some()
-            && oldest.is_some()
+        if self.commands.retry.delegate.is_some()
+            && waits
             && open.iter().any(|batch| !batch.has_commands())
-            && open.iter().all(|batch| batch.bytes().len() < BULK);
-        if !relay.turn(oldest, self.leadership.timer.awake, timeout) {
-            return vec![];
+            && open.iter().all(|batch| batch.bytes().len() < BULK)
+        {
+            relay.need = Need::All;
         }
-
-        let mut bytes = 0;
-        let fitting = open.iter().take_while(|batch| {
-            bytes += batch.bytes().len();
-            bytes <= MAX_RELAYED
-        });
-        let batches = fitting.cloned().collect();
-        relay.note_sent(bytes, timeout);
-        batches
+        relay.turn(waits.then_some(open), self.leadership.timer.awake, timeout)
     }
 
     /// Another member has relayed these batches in the segment with this first slot.

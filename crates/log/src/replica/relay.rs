@@ -6,9 +6,10 @@
 
 use crate::batch::Batch;
 use crate::elapsed::Elapsed;
+use crate::message::MAX_MESSAGE_BYTES;
 use crate::ordering::stall_clock::STALL_TIMEOUTS;
 use heardof_node::meter::BULK;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 /// Open batches are sent again after so many time-outs. The pause then doubles, up to the maximum.
 const MIN_PAUSE_TIMEOUTS: u64 = 3;
@@ -18,11 +19,26 @@ const MAX_PAUSE_TIMEOUTS: u64 = 32;
 const SLOW_PAUSE_TIMEOUTS: u64 = 24;
 /// A batch is carried for so many time-outs. Its sender may have withdrawn it, or may be gone.
 const CARRY_TIMEOUTS: u64 = 2 * MAX_PAUSE_TIMEOUTS;
+/// So many bytes of batches are sent at once.
+const MAX_BYTES: usize = MAX_MESSAGE_BYTES / 2;
+
+/// Which open batches are sent without a wait.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub(super) enum Need {
+    #[default]
+    None,
+    /// Those that fit into one message. This member may still get a turn, and the others would spend
+    /// theirs on parts of a long request.
+    Short,
+    All,
+}
 
 #[derive(Default)]
 pub(super) struct Relay {
-    pub(super) is_needed: bool,
+    pub(super) need: Need,
     oldest: Option<Oldest>,
+    /// The number of the last batch that was sent, and when it is due again.
+    sent: Option<(u64, u64)>,
     /// By origin.
     carried: BTreeMap<u64, Carried>,
 }
@@ -31,12 +47,9 @@ pub(super) struct Relay {
 struct Oldest {
     number: u64,
     since: u64,
-    send_at: u64,
     /// How long it was open at the last turn, and when that was.
     elapsed: Elapsed,
     turned_at: u64,
-    /// The algorithm has run a whole phase without reading it, and has not read it since.
-    is_passed_over: bool,
 }
 
 struct Carried {
@@ -46,7 +59,7 @@ struct Carried {
 
 impl Relay {
     pub(super) fn next_segment(&mut self) {
-        *self = Relay { is_needed: self.is_needed, ..Relay::default() };
+        *self = Relay { need: self.need, ..Relay::default() };
     }
 
     #[inline]
@@ -54,41 +67,61 @@ impl Relay {
         self.oldest.is_none() && self.carried.is_empty()
     }
 
-    /// Returns whether to send the open batches now. `oldest` is the number of the first.
-    pub(super) fn turn(&mut self, oldest: Option<u64>, now: u64, timeout: u64) -> bool {
+    /// Returns the first of the `open` batches, if they are to be sent now. `None`: none waits.
+    pub(super) fn turn(
+        &mut self,
+        open: Option<&VecDeque<Batch>>,
+        now: u64,
+        timeout: u64,
+    ) -> Vec<Batch> {
         self.carried.retain(|_, carried| now - carried.since < CARRY_TIMEOUTS * timeout);
-        self.oldest.take_if(|known| Some(known.number) != oldest);
-        let Some(number) = oldest else { return false };
+        let first = open.and_then(VecDeque::front).map(Batch::number);
+        self.oldest.take_if(|known| Some(known.number) != first);
+        self.sent.take_if(|(last, _)| first.is_none_or(|first| first > *last));
+        let Some((open, number)) = open.zip(first) else { return vec![] };
 
-        let oldest = self.oldest.get_or_insert(Oldest {
-            number,
-            since: now,
-            send_at: now,
-            elapsed: Elapsed::default(),
-            turned_at: now,
-            is_passed_over: false,
-        });
+        let fresh = Oldest { number, since: now, elapsed: Elapsed::default(), turned_at: now };
+        let oldest = self.oldest.get_or_insert(fresh);
         oldest.elapsed.add(now - std::mem::replace(&mut oldest.turned_at, now), timeout);
-        oldest.send_at = oldest.send_at.min(now + MAX_PAUSE_TIMEOUTS * timeout);
+        if oldest.elapsed.exceeds(SLOW_PAUSE_TIMEOUTS) {
+            self.need = Need::All;
+        }
 
-        let may_be_slow = !oldest.is_passed_over && !oldest.elapsed.exceeds(SLOW_PAUSE_TIMEOUTS);
-        now >= oldest.send_at && (self.is_needed || !may_be_slow)
+        let age = now - oldest.since;
+        if self.is_due(open, now, timeout) { self.send(open, age, now, timeout) } else { vec![] }
     }
 
-    /// So many bytes were sent in this turn. Long batches may be on their way for long.
-    pub(super) fn note_sent(&mut self, bytes: usize, timeout: u64) {
-        let Some(oldest) = &mut self.oldest else { return };
+    fn is_due(&mut self, open: &VecDeque<Batch>, now: u64, timeout: u64) -> bool {
+        if let Some((_, due_at)) = &mut self.sent {
+            // The time-out may have fallen.
+            *due_at = (*due_at).min(now + MAX_PAUSE_TIMEOUTS * timeout);
+            if now < *due_at {
+                return false;
+            }
+        }
+
+        match self.need {
+            Need::None => false,
+            Need::Short => open.iter().map(|batch| batch.bytes().len()).sum::<usize>() <= MAX_BYTES,
+            Need::All => true,
+        }
+    }
+
+    /// The oldest batch has this `age`.
+    #[cold]
+    fn send(&mut self, open: &VecDeque<Batch>, age: u64, now: u64, timeout: u64) -> Vec<Batch> {
+        let mut bytes = 0;
+        let fitting = open.iter().take_while(|batch| {
+            bytes += batch.bytes().len();
+            bytes <= MAX_BYTES
+        });
+        let batches = Vec::from_iter(fitting.cloned());
+
+        // Long batches may be on their way for long.
         let least = if bytes < BULK { MIN_PAUSE_TIMEOUTS } else { MAX_PAUSE_TIMEOUTS };
-        let age = oldest.turned_at - oldest.since;
-
-        oldest.send_at =
-            oldest.turned_at + age.clamp(least * timeout, MAX_PAUSE_TIMEOUTS * timeout);
-        self.is_needed = true;
-    }
-
-    #[inline]
-    pub(super) fn set_passed_over(&mut self, is_passed_over: bool) {
-        self.oldest.iter_mut().for_each(|oldest| oldest.is_passed_over = is_passed_over);
+        let pause = age.clamp(least * timeout, MAX_PAUSE_TIMEOUTS * timeout);
+        self.sent = batches.last().map(|last| (last.number(), now + pause));
+        batches
     }
 
     pub(super) fn has_stalled(&self) -> bool {
@@ -110,17 +143,48 @@ impl Relay {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::batch::put_command;
+    use std::ops::RangeInclusive;
+
+    /// Batches with these numbers, and a command of so many bytes in each.
+    fn batches(numbers: RangeInclusive<u64>, bytes: usize) -> VecDeque<Batch> {
+        let mut records = vec![];
+        put_command(&mut records, 0, 1, &vec![0; bytes]);
+        numbers.map(|number| Batch::new(7, number, None, 0, &records)).collect()
+    }
+
+    /// The numbers of the batches that are sent, under a time-out of 10.
+    fn sent(relay: &mut Relay, open: &VecDeque<Batch>, now: u64) -> Vec<u64> {
+        relay.turn(Some(open), now, 10).iter().map(Batch::number).collect()
+    }
+
+    #[test]
+    fn a_long_request_waits_for_the_turn_of_its_member() {
+        let mut relay = Relay { need: Need::Short, ..Relay::default() };
+        assert_eq!(sent(&mut relay, &batches(1..=2, 50_000), 0), [1, 2]);
+
+        let long = batches(3..=12, 50_000);
+        assert!(sent(&mut relay, &long, 1).is_empty());
+        assert_eq!(sent(&mut relay, &long, 2 + 10 * SLOW_PAUSE_TIMEOUTS), [3, 4, 5, 6, 7]);
+    }
+
+    #[test]
+    fn batches_that_are_applied_one_by_one_are_sent_once() {
+        let mut relay = Relay { need: Need::All, ..Relay::default() };
+        let all = (1..=10).flat_map(|first| sent(&mut relay, &batches(first..=10, 50_000), first));
+        assert!(all.eq(1..=10));
+    }
 
     #[test]
     fn a_changing_time_out_neither_fakes_a_stall_nor_hides_one() {
-        let mut relay = Relay::default();
+        let (mut relay, open) = (Relay::default(), batches(1..=1, 10));
         for (now, timeout) in [(0, 50), (20_000, 10_000), (20_001, 50)] {
-            relay.turn(Some(1), now, timeout);
+            relay.turn(Some(&open), now, timeout);
         }
         assert!(!relay.has_stalled());
 
         for step in 1..=2 * STALL_TIMEOUTS {
-            relay.turn(Some(1), 20_001 + 50 * step, if step % 2 == 0 { 50 } else { 500 });
+            relay.turn(Some(&open), 20_001 + 50 * step, if step % 2 == 0 { 50 } else { 500 });
         }
         assert!(relay.has_stalled());
     }

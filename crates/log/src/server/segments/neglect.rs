@@ -23,10 +23,10 @@ impl Neglect {
         round > first + self.rounds_per_phase
     }
 
-    /// No request waits to be read. Returns whether one has.
+    /// No request waits to be read.
     #[inline]
-    pub(super) fn reset(&mut self) -> bool {
-        self.unread.take().is_some()
+    pub(super) fn reset(&mut self) {
+        self.unread = None;
     }
 }
 
@@ -39,7 +39,7 @@ mod tests {
         let mut neglect = Neglect::new(5);
         assert_eq!([3, 8, 9].map(|round| neglect.note_unread(round)), [false, false, true]);
 
-        assert!(neglect.reset());
+        neglect.reset();
         assert_eq!([13, 25, 27].map(|round| neglect.note_unread(round)), [false; 3]);
     }
 }

@@ -285,11 +285,10 @@ impl SegmentRun {
         self.proposer.set_majority(!replica.membership.voters().is_empty());
         let progress = self.proposer.progress(&*self.node, now);
         // An algorithm that reads requests in any phase is only busy with an earlier one.
-        if matches!(progress, Progress::Unread(_)) && !self.node.reads_in_any_phase() {
-            let round = self.node.round().unwrap_or(0);
-            replica.set_passed_over(self.neglect.note_unread(round));
-        } else if self.neglect.reset() {
-            replica.set_passed_over(false);
+        if !matches!(progress, Progress::Unread(_)) || self.node.reads_in_any_phase() {
+            self.neglect.reset();
+        } else if self.neglect.note_unread(self.node.round().unwrap_or(0)) {
+            replica.note_passed_over();
         }
 
         let attempt = match progress {
