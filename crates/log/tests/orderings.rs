@@ -275,7 +275,9 @@ fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
     let message = recover(sequencer(STALLING)).unwrap_err().to_string();
     assert!(message.contains("Ordering::with_log"), "{message}");
 
-    let log = |state: &Sequencer<Batches>| state.held.clone();
+    // The last request has the commands of both members. An earlier one may end with the seal for
+    // the absent member, after which nothing counts.
+    let log = |state: &Sequencer<Batches>| Vec::from_iter(state.held.last().cloned());
     recover(Ordering::with_log(STALLING, log)).unwrap();
     assert_eq!(count(&open(&configs[..1], |builder| builder).unwrap()[0]), Ok(2));
 }
