@@ -37,8 +37,7 @@ pub(super) enum Need {
 pub(super) struct Relay {
     pub(super) need: Need,
     oldest: Option<Oldest>,
-    /// The number of the last batch that was sent, and when it is due again.
-    sent: Option<(u64, u64)>,
+    sent: Option<Sent>,
     /// By origin.
     carried: BTreeMap<u64, Carried>,
 }
@@ -46,10 +45,17 @@ pub(super) struct Relay {
 /// The oldest own batch that is open.
 struct Oldest {
     number: u64,
-    since: u64,
     /// How long it was open at the last turn, and when that was.
     elapsed: Elapsed,
     turned_at: u64,
+}
+
+/// The batches that were last sent, while some of them are open.
+struct Sent {
+    last: u64,
+    /// After how many time-outs they are sent again.
+    pause: u64,
+    elapsed: Elapsed,
 }
 
 struct Carried {
@@ -77,39 +83,32 @@ impl Relay {
         self.carried.retain(|_, carried| now - carried.since < CARRY_TIMEOUTS * timeout);
         let first = open.and_then(VecDeque::front).map(Batch::number);
         self.oldest.take_if(|known| Some(known.number) != first);
-        self.sent.take_if(|(last, _)| first.is_none_or(|first| first > *last));
+        self.sent.take_if(|sent| first.is_none_or(|first| first > sent.last));
         let Some((open, number)) = open.zip(first) else { return vec![] };
 
-        let fresh = Oldest { number, since: now, elapsed: Elapsed::default(), turned_at: now };
+        let fresh = Oldest { number, elapsed: Elapsed::default(), turned_at: now };
         let oldest = self.oldest.get_or_insert(fresh);
-        oldest.elapsed.add(now - std::mem::replace(&mut oldest.turned_at, now), timeout);
+        let passed = now - std::mem::replace(&mut oldest.turned_at, now);
+        oldest.elapsed.add(passed, timeout);
+        self.sent.iter_mut().for_each(|sent| sent.elapsed.add(passed, timeout));
         if oldest.elapsed.exceeds(SLOW_PAUSE_TIMEOUTS) {
             self.need = Need::All;
         }
 
-        let age = now - oldest.since;
-        if self.is_due(open, now, timeout) { self.send(open, age, now, timeout) } else { vec![] }
+        if self.is_due(open) { self.send(open) } else { vec![] }
     }
 
-    fn is_due(&mut self, open: &VecDeque<Batch>, now: u64, timeout: u64) -> bool {
-        if let Some((_, due_at)) = &mut self.sent {
-            // The time-out may have fallen.
-            *due_at = (*due_at).min(now + MAX_PAUSE_TIMEOUTS * timeout);
-            if now < *due_at {
-                return false;
-            }
-        }
-
+    fn is_due(&self, open: &VecDeque<Batch>) -> bool {
         match self.need {
+            _ if self.sent.as_ref().is_some_and(|sent| !sent.elapsed.exceeds(sent.pause)) => false,
             Need::None => false,
             Need::Short => open.iter().map(|batch| batch.bytes().len()).sum::<usize>() <= MAX_BYTES,
             Need::All => true,
         }
     }
 
-    /// The oldest batch has this `age`.
     #[cold]
-    fn send(&mut self, open: &VecDeque<Batch>, age: u64, now: u64, timeout: u64) -> Vec<Batch> {
+    fn send(&mut self, open: &VecDeque<Batch>) -> Vec<Batch> {
         let mut bytes = 0;
         let fitting = open.iter().take_while(|batch| {
             bytes += batch.bytes().len();
@@ -119,8 +118,11 @@ impl Relay {
 
         // Long batches may be on their way for long.
         let least = if bytes < BULK { MIN_PAUSE_TIMEOUTS } else { MAX_PAUSE_TIMEOUTS };
-        let pause = age.clamp(least * timeout, MAX_PAUSE_TIMEOUTS * timeout);
-        self.sent = batches.last().map(|last| (last.number(), now + pause));
+        let pause = self.sent.as_ref().map_or(0, |sent| 2 * sent.pause);
+        let pause = pause.clamp(least, MAX_PAUSE_TIMEOUTS);
+
+        let sent = |last: &Batch| Sent { last: last.number(), pause, elapsed: Elapsed::default() };
+        self.sent = batches.last().map(sent);
         batches
     }
 
