@@ -244,6 +244,15 @@ fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
     configs.iter_mut().for_each(|config| config.timeout = Duration::from_millis(20));
     configs[0].on_event =
         |event| _ = HAS_STALLED.fetch_or(event.event == "ordering_stalled", SeqCst);
+
+    // No command is proposed before the log has a reference program, so that must precede the stall.
+    let founders = open(&configs, |builder| builder).unwrap();
+    assert_eq!(add(&founders[0], "b", 1), Ok(1));
+    for closing in Vec::from_iter(founders.iter().map(Log::close)) {
+        closing.wait().unwrap();
+    }
+    drop(founders);
+
     let mut logs = open(&configs, |builder| builder.ordering(sequencer(STALLING))).unwrap();
     logs.iter().for_each(|log| await_ordering(log, "sequencer"));
     // With all members, the log would leave the algorithm.
