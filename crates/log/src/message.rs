@@ -16,7 +16,7 @@ use crate::cluster::members::Members;
 use crate::machine::programs::{Attestation, Query, Reply};
 use crate::operation::Action;
 use crate::progress::Heartbeat;
-use crate::replica::{ForwardReason, Incarnations, RunEnd};
+use crate::replica::{ForwardReason, Incarnations, MAX_RELAYED_BYTES, RunEnd};
 use std::ops::Range;
 
 /// The first byte of a connection between replicas: no protocol of clients begins with it.
@@ -26,6 +26,7 @@ pub(crate) const MIN_MESSAGE_BYTES: usize = 1 + 8;
 pub(crate) const MAX_MESSAGE_BYTES: usize = 512 * 1024;
 /// A longer command or answer begins with [pieces](Message::Piece).
 pub(crate) const MAX_BODY_BYTES: usize = MAX_MESSAGE_BYTES - 64;
+const _: () = assert!(2 * MAX_RELAYED_BYTES <= MAX_MESSAGE_BYTES, "relayed batches fit");
 
 /// A request, or the answer to one.
 #[derive(PartialEq, Eq, Debug)]

@@ -2,11 +2,11 @@
 //! reads requests only at its leader.
 //!
 //! A member whose batches stay open sends them to all others, which *carry* them in their own
-//! requests. From then on it sends new batches at once, until a request of its own is committed.
+//! requests. From then on it [needs](Need) no wait for new batches, until a request of its own is
+//! committed.
 
 use crate::batch::Batch;
 use crate::elapsed::Elapsed;
-use crate::message::MAX_MESSAGE_BYTES;
 use crate::ordering::stall_clock::STALL_TIMEOUTS;
 use heardof_node::meter::BULK;
 use std::collections::{BTreeMap, VecDeque};
@@ -20,7 +20,7 @@ const SLOW_PAUSE_TIMEOUTS: u64 = 24;
 /// A batch is carried for so many time-outs. Its sender may have withdrawn it, or may be gone.
 const CARRY_TIMEOUTS: u64 = 2 * MAX_PAUSE_TIMEOUTS;
 /// So many bytes of batches are sent at once.
-const MAX_BYTES: usize = MAX_MESSAGE_BYTES / 2;
+pub(crate) const MAX_RELAYED_BYTES: usize = 256 << 10;
 
 /// Which open batches are sent without a wait.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
@@ -102,7 +102,9 @@ impl Relay {
         match self.need {
             _ if self.sent.as_ref().is_some_and(|sent| !sent.elapsed.exceeds(sent.pause)) => false,
             Need::None => false,
-            Need::Short => open.iter().map(|batch| batch.bytes().len()).sum::<usize>() <= MAX_BYTES,
+            Need::Short => {
+                open.iter().map(|batch| batch.bytes().len()).sum::<usize>() <= MAX_RELAYED_BYTES
+            }
             Need::All => true,
         }
     }
@@ -112,7 +114,7 @@ impl Relay {
         let mut bytes = 0;
         let fitting = open.iter().take_while(|batch| {
             bytes += batch.bytes().len();
-            bytes <= MAX_BYTES
+            bytes <= MAX_RELAYED_BYTES
         });
         let batches = Vec::from_iter(fitting.cloned());
 

@@ -166,6 +166,24 @@ mod tests {
         run_ordered("stable_log", Kind::Faults, 1792, false);
     }
 
+    /// The round trip of five members jumps to some hundred milliseconds.
+    #[test]
+    #[ignore = "slow"]
+    fn members_copy_few_commands_when_all_links_become_longer() {
+        for seed in [499, 1128, 1164] {
+            run_ordered("stable_log", Kind::Resources, seed, false);
+        }
+    }
+
+    /// Five members write, and a term of Raft takes five slow syncs.
+    #[test]
+    #[ignore = "slow"]
+    fn writers_do_not_wait_for_each_others_terms() {
+        for seed in [428, 1491, 1783] {
+            run_ordered("mixed", Kind::Resources, seed, false);
+        }
+    }
+
     /// Its requests for the log queue behind its own commands.
     #[test]
     #[ignore = "slow"]

@@ -325,3 +325,17 @@ impl PeerDelays {
         &self.peers[who].unheard
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_round_trip_ends_with_the_turn_after_its_answer() {
+        let mut delays = PeerDelays::new(Pid::new(0), 3, 40);
+        delays.note_round_trip(1, 100);
+
+        assert_eq!([150, 900].map(|now| delays.end_round_trips(now, 10)), [true, false]);
+        assert_eq!(delays.peers[1].observation(900).round_trip(), 50);
+    }
+}

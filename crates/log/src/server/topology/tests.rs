@@ -79,6 +79,25 @@ fn all_members_of_a_star_name_its_hub() {
 }
 
 #[test]
+fn a_member_becomes_a_spoke_only_after_a_time_out() {
+    let mut member = cluster(5, &[], None).remove(1);
+    let contact = |who| {
+        let link = if who % 2 == 0 { Link::NoAnswers } else { Link::Works };
+        Contact { link, round_trip: 0, uncertainty: 0, is_slow: false }
+    };
+    let contacts = [0, 1, 2, 3, 4].map(contact);
+
+    let access = [100, 99 + TIMEOUT, 100 + TIMEOUT].map(|now| {
+        let (leader, wait) = (None, Urgency::Waiting);
+        let facts =
+            Facts { now, contacts: &contacts, leader, applied: 9, wait, is_congested: false };
+        member.review(&facts);
+        member.advice.access
+    });
+    assert_eq!(access, [Access::CutOff, Access::CutOff, Access::Spoke(Pid::new(3))]);
+}
+
+#[test]
 fn a_member_that_is_cut_off_deposes_nobody() {
     let all = cluster(3, &[(0, 2), (1, 2)], None);
     assert!(candidates(&all).is_empty());
