@@ -1,6 +1,6 @@
 //! The file `progress`, from which a run learns how far the earlier ones have come. It is overwritten
-//! in place, mostly without a sync. So it survives the end of a process, and after a power failure it may be
-//! old or damaged, which only makes the next run know less.
+//! in place, mostly without a sync. So it survives the end of a process, and after a power failure
+//! it may be old or damaged, which only makes the next run know less.
 //!
 //! ```text
 //!   progress 1 CHECKSUM
