@@ -1,6 +1,8 @@
 //! Reads the wall clocks of the members, tells the operator of a wrong one, and stores the clock of
 //! the log for the next start.
 
+mod walls;
+
 use super::{Protocol, Server};
 use crate::cluster::log_time::{Reading, Steady};
 use crate::cluster::wall_time::{LastingError, TOLERANCE, WallTime};
@@ -11,6 +13,7 @@ use crate::note::clock::ClockFile;
 use crate::platform::environment::Environment;
 use crate::progress::ClockErrors;
 use std::collections::BTreeSet;
+use walls::Walls;
 
 const MS: u64 = 1_000_000;
 /// How often the clocks are compared while no heartbeat arrives.
@@ -18,6 +21,7 @@ const PERIOD: u64 = 200 * MS;
 
 #[derive(Default)]
 pub(super) struct Clocks {
+    pub(super) walls: Walls,
     /// It keeps its capacity.
     readings: Vec<WallTime>,
     due_at: u64,
@@ -96,12 +100,15 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     pub(super) fn read_clocks(&mut self, now: u64) {
         self.clocks.due_at = now + PERIOD;
         let own = self.env.system.unix_time();
-        self.clocks.note_wall_clock(own, Steady(self.env.system.steady_time()));
-        let n = self.replica.place().1;
+        let steady = Steady(self.env.system.steady_time());
+        self.clocks.note_wall_clock(own, steady);
+        let (me, n) = self.replica.place();
 
-        let Clocks { readings, own_error, errors, .. } = &mut self.clocks;
+        let Clocks { walls, readings, own_error, errors, .. } = &mut self.clocks;
+        let others = (0..n).filter(|who| *who != me.index() && self.table.is_answering(*who, now));
         readings.clear();
-        readings.extend((0..n).filter_map(|who| self.table.wall_time_of(who, own, now)));
+        readings.extend(others.filter_map(|who| walls.time_of(who, steady)));
+        readings.extend((me.index() < n).then(|| WallTime::exact(own)));
         let wall = WallTime::of_majority(readings, n);
 
         self.replica.set_wall_time(wall);
@@ -112,17 +119,12 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         self.store_clock(false);
     }
 
-    /// A member has answered a heartbeat, with its wall clock and this reading.
-    pub(super) fn hear_clocks(
-        &mut self,
-        who: usize,
-        reading: Option<Reading>,
-        round_trip: Option<u64>,
-    ) {
+    /// A member has sent this reading, at most `age` nanoseconds ago if that is known.
+    pub(super) fn hear_clocks(&mut self, who: usize, reading: Option<Reading>, age: Option<u64>) {
         self.clocks.due_at = 0;
         if let Some(reading) = reading {
             self.clocks.earlier_releases.remove(&who);
-            self.replica.hear_reading(who, reading, round_trip);
+            self.replica.hear_reading(who, reading, age);
         } else {
             self.clocks.earlier_releases.insert(who);
         }

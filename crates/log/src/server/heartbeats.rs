@@ -11,6 +11,7 @@ use super::serving::backlog::Kind;
 use super::{Protocol, Server};
 use crate::Event;
 use crate::cluster::PROTOCOL;
+use crate::cluster::log_time::Steady;
 use crate::error::MachineStep;
 use crate::machine::InnerMachine;
 use crate::machine::Milestone;
@@ -87,6 +88,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
     /// another one.
     pub(super) fn send_heartbeat(&mut self, to: usize, link: ClientId, clients: &mut impl Network) {
         self.table.note_question(to, self.replica.applied(), self.now);
+        self.clocks.walls.note_question(to, Steady(self.env.system.steady_time()));
         self.send_untimed_heartbeat(to, link, clients);
     }
 
@@ -279,11 +281,14 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         self.hear_outlook(who, &beat);
 
         let before = self.table.report_of(who);
-        let round_trip = self.table.note_answer(who, &beat, self.replica.applied(), self.now);
-        self.hear_clocks(who, beat.clock, round_trip);
-        if let Some(round_trip) = round_trip {
-            self.timing.note_round_trip(who, self.now - round_trip);
+        let left_at = self.table.note_answer(who, &beat, self.replica.applied(), self.now);
+        if let Some(left_at) = left_at {
+            self.timing.note_round_trip(who, left_at);
         }
+
+        let at = Steady(self.env.system.steady_time());
+        let age = left_at.and_then(|_| self.clocks.walls.note_answer(who, beat.wall, at));
+        self.hear_clocks(who, beat.clock, age);
 
         if let Some(sender) = beat.from {
             let version = self.replica.machine().program_version();

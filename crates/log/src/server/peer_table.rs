@@ -7,7 +7,6 @@
 use crate::cluster::PROTOCOL;
 use crate::cluster::holders::Claim;
 use crate::cluster::occupant::{Caller, Doubt, Occupant};
-use crate::cluster::wall_time::WallTime;
 use crate::ordering::choice;
 use crate::ordering::ending::Report;
 use crate::ordering::handover::Voter;
@@ -20,7 +19,6 @@ use std::collections::BTreeMap;
 
 /// How many learners are listed.
 const MAX_LEARNERS: usize = 64;
-const MS: u64 = 1_000_000;
 
 pub(super) struct PeerTable {
     me: usize,
@@ -50,8 +48,6 @@ struct Contact {
     doubt: Option<Doubt>,
     is_voteless: bool,
     has_directory: bool,
-    /// What its wall clock has shown at that time.
-    clock: Option<(WallTime, u64)>,
     report: Option<Sender>,
     /// How many slots it was behind this replica then, and how many ahead.
     behind: u64,
@@ -112,7 +108,7 @@ impl PeerTable {
         self.contacts[who].asked.iter_mut().for_each(|question| question.left_at = now);
     }
 
-    /// Returns the round trip, if the heartbeat answers the open question.
+    /// Returns when the open question has left, if the heartbeat answers it.
     pub(super) fn note_answer(
         &mut self,
         who: usize,
@@ -140,18 +136,13 @@ impl PeerTable {
         contact.claim = beat.claim;
         contact.counts_own_vote = beat.replicas.get(self.me).is_some_and(Progress::votes);
 
-        // Without a question, the heartbeat may have been on its way for any time.
-        if let Some(question) = question {
-            contact.clock = Some((WallTime::recent(beat.wall, (now - question.sent_at) / MS), now));
-        }
-
         if let Some(sender) = beat.from {
             // Slots that were applied during the round trip are no lag of either side.
             let applied_before = question.map_or(applied, |question| question.applied);
             contact.behind = applied_before.saturating_sub(sender.applied);
             contact.ahead = sender.applied.saturating_sub(applied);
         }
-        question.map(|question| now - question.left_at)
+        question.map(|question| question.left_at)
     }
 
     /// The replica is silent until it answers again.
@@ -160,7 +151,6 @@ impl PeerTable {
         contact.occupant.note_disconnect(now);
         contact.asked = None;
         contact.answered = None;
-        contact.clock = None;
         contact.epoch = None;
     }
 
@@ -208,15 +198,6 @@ impl PeerTable {
     /// Why a member that answers does not accept this replica.
     pub(super) fn doubt_of(&self, who: usize, now: u64) -> Option<Doubt> {
         self.contacts[who].doubt.filter(|_| self.is_answering(who, now))
-    }
-
-    /// What the wall clock of a member shows, if it answers. That of this replica shows `own`.
-    pub(super) fn wall_time_of(&self, who: usize, own: u64, now: u64) -> Option<WallTime> {
-        if who == self.me {
-            return Some(WallTime::exact(own));
-        }
-        let (time, at) = self.contacts[who].clock.filter(|_| self.is_answering(who, now))?;
-        Some(time.shifted((now.saturating_sub(at) / MS).cast_signed()))
     }
 
     /// Whether a member answers from a directory without a vote.
@@ -442,20 +423,20 @@ mod tests {
     #[test]
     fn slots_of_the_round_trip_are_no_lag() {
         // The question leaves at time 5 with 80 slots, and a heartbeat comes at time 8 with 90.
-        for case @ (theirs, time, round_trip, lags) in [
-            (85, 5, Some(3), [0, 0]),
-            (78, 5, Some(3), [0, 2]),
-            (94, 5, Some(3), [4, 0]),
+        for case @ (theirs, time, left_at, lags) in [
+            (85, 5, Some(5), [0, 0]),
+            (78, 5, Some(5), [0, 2]),
+            (94, 5, Some(5), [4, 0]),
             (85, 4, None, [0, 5]),
         ] {
             let mut table = PeerTable::new(Pid::new(0), 2, 7);
             table.note_question(1, 80, 5);
-            assert_eq!(table.note_answer(1, &beat("leader", theirs, time), 90, 8), round_trip);
+            assert_eq!(table.note_answer(1, &beat("leader", theirs, time), 90, 8), left_at);
 
             let found: Vec<_> =
                 table.lags(Role::Follower, 90, 8).flat_map(|(_, lag)| lag).collect();
             assert_eq!(found, lags, "{case:?}");
-            assert_eq!(table.owes_answer(1), round_trip.is_none(), "{case:?}");
+            assert_eq!(table.owes_answer(1), left_at.is_none(), "{case:?}");
         }
     }
 

@@ -6,6 +6,7 @@ use super::system::START;
 use super::world::{Crash, Shape, World};
 use crate::{Batches, Ordering};
 use heardof_algorithms_log::StableLog;
+use heardof_sim::platform::Limits;
 
 const HOUR: u64 = 3_600_000;
 
@@ -54,6 +55,23 @@ fn no_fault_shortens_a_lease_or_stretches_it_for_no_reason() {
             world.strain_clock_by(fault);
         }
     }
+}
+
+/// Each answer to a heartbeat is read only after a sync.
+#[test]
+fn slow_disks_lose_no_time() {
+    let mut world = world([0; 3]);
+    world.use_orderings(vec![Ordering::of::<StableLog<Batches>>()]);
+    world.make_whole();
+
+    let slow = Limits { sync: 2000 * MS, ..Limits::default() };
+    world.hosts.iter().for_each(|host| host.machine.limits.set(slow));
+    world.load = Some(1000 * MS);
+    world.run_for(120_000 * MS);
+
+    world.calm();
+    world.run_for(3000 * MS);
+    world.expect_hours_ahead(0, 0);
 }
 
 #[test]
