@@ -78,7 +78,7 @@ pub(crate) use log::Block;
 pub(crate) use own_storage::CommitTimer;
 pub(crate) use reads::{Barrier, RunEnd};
 pub(crate) use recovery::{Incarnations, Past, VOTES, Vote};
-pub(crate) use relay::MAX_RELAYED_BYTES;
+pub(crate) use relay::{Intake, MAX_RELAYED_BYTES};
 pub(crate) use snapshots::HeadSplitter;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use voting::Begun;

@@ -12,7 +12,7 @@
 use super::retry::{CommandId, Retry};
 use super::window::MIN_BYTES;
 use super::{Replica, WINDOW};
-use crate::batch::{Record, Records, put_command, speakers, whole};
+use crate::batch::{Batch, Record, Records, put_command, speakers, whole};
 use crate::machine::InnerMachine;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -108,6 +108,23 @@ impl Commands {
         let from = self.sent;
         self.sent += whole(&self.records[from..], room);
         &self.records[from..self.sent]
+    }
+
+    /// Counts the next commands as sent, as far as these batches have them in their order. A later
+    /// one would be dropped behind a gap. `own` is the incarnation of this replica.
+    pub(super) fn skip_offered<'a>(&mut self, batches: impl Iterator<Item = &'a Batch>, own: u64) {
+        for batch in batches {
+            let mut origin = batch.origin();
+            for record in batch.records() {
+                if let Record::Origin(next) = record {
+                    origin = next;
+                } else if origin == own
+                    && Records(&self.records[self.sent..]).next() == Some(record)
+                {
+                    self.sent += record.length();
+                }
+            }
+        }
     }
 
     /// One command is applied, of so many bytes.
@@ -235,5 +252,40 @@ impl<S: InnerMachine> Replica<S> {
         };
         self.remove_applied();
         self.commands.sent = 0;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::batch::put_origin;
+
+    /// A batch of incarnation 7 with these commands of session 0, each with its incarnation.
+    fn batch(commands: &[(u64, u32)]) -> Batch {
+        let mut records = vec![];
+        for (origin, number) in commands {
+            put_origin(&mut records, *origin);
+            put_command(&mut records, 0, *number, b"command");
+        }
+        Batch::new(7, 1, None, 0, &records)
+    }
+
+    #[test]
+    fn only_own_commands_without_a_gap_count_as_offered() {
+        for (offered, next) in [
+            (vec![batch(&[(7, 1)]), batch(&[(8, 1), (7, 2)])], 3),
+            (vec![batch(&[(7, 2)]), batch(&[(7, 1), (7, 3)])], 2),
+            (vec![batch(&[(8, 1), (7, 2)])], 1),
+        ] {
+            let mut commands = Commands::default();
+            (0..3).for_each(|_| commands.push(0, b"command"));
+            commands.skip_offered(offered.iter(), 7);
+
+            let first = Records(commands.send(usize::MAX)).next();
+            assert_eq!(
+                first,
+                Some(Record::Command { session: 0, number: next, bytes: b"command" })
+            );
+        }
     }
 }

@@ -8,10 +8,10 @@
 //! A batch stays until it is applied, also through a seal. To apply one twice does no harm: sessions
 //! drop its commands, and a barrier only comes later.
 
-use super::relay::{Need, Relay};
+use super::relay::{Intake, Relay};
 use super::retry::Route;
 use super::seals::padding;
-use super::{Access, MOST, Replica};
+use super::{Access, Replica};
 use crate::batch::Batch;
 use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
@@ -47,6 +47,10 @@ impl Offers {
     #[inline]
     pub(super) fn are_open(&self) -> bool {
         !self.open.is_empty()
+    }
+
+    pub(super) fn batches(&self) -> impl Iterator<Item = &Batch> {
+        self.open.iter()
     }
 
     /// Prepares the open batches for the next segment.
@@ -102,18 +106,12 @@ impl<S: InnerMachine> Replica<S> {
 
     /// The algorithm has run a whole phase here without reading the request.
     pub(crate) fn note_passed_over(&mut self) {
-        let need = &mut self.offers.relay.need;
-        *need = Need::Short.max(*need);
+        self.offers.relay.note_passed_over();
     }
 
-    /// The algorithm has committed this request. If members `take_turns` and this one has carried
-    /// batches of others, its next request would have to wait for theirs.
-    pub(crate) fn note_request(&mut self, request: &[Batch], take_turns: bool) {
-        let is_own = |batch: &Batch| batch.origin() == self.incarnation;
-        if request.last().is_some_and(is_own) {
-            let has_rivals = take_turns && !request.iter().all(is_own);
-            self.offers.relay.need = if has_rivals { Need::Short } else { Need::None };
-        }
+    /// The algorithm has committed this request.
+    pub(crate) fn note_request(&mut self, request: &[Batch], intake: Intake) {
+        self.offers.relay.note_request(request, self.incarnation, intake);
     }
 
     /// The algorithm has committed a batch, so the next request need not wait for the disk.
@@ -147,7 +145,7 @@ impl<S: InnerMachine> Replica<S> {
             && open.iter().any(|batch| !batch.has_commands())
             && open.iter().all(|batch| batch.bytes().len() < BULK)
         {
-            relay.need = Need::All;
+            relay.note_unheard();
         }
         relay.turn(waits.then_some(open), self.leadership.timer.awake, timeout)
     }
@@ -251,10 +249,11 @@ impl<S: InnerMachine> Replica<S> {
         let takes_own = !self.commands.on_hold
             && self.forwards_to() == self.me
             && self.access() != Access::CutOff;
+
+        // A request takes all of a full window. A small rest would cost a phase of its own.
         while (takes_own && !self.commands.are_sent() || !self.forwarded.to_propose.is_empty())
             && self.request().count() < MAX_REQUEST_BATCHES
-            && self.request().map(|batch| batch.bytes().len()).sum::<usize>() + MOST
-                < self.window.bytes()
+            && self.request().map(|batch| batch.bytes().len()).sum::<usize>() < self.window.bytes()
             && self.may_time_offers()
         {
             // The reading may show that this replica was paused.

@@ -22,9 +22,17 @@ const CARRY_TIMEOUTS: u64 = 2 * MAX_PAUSE_TIMEOUTS;
 /// So many bytes of batches are sent at once.
 pub(crate) const MAX_RELAYED_BYTES: usize = 256 << 10;
 
+/// When an algorithm reads the request of a member.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Intake {
+    AnyPhase,
+    /// Only while that member coordinates or leads.
+    InTurns,
+}
+
 /// Which open batches are sent without a wait.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-pub(super) enum Need {
+enum Need {
     #[default]
     None,
     /// Those that fit into one message. This member may still get a turn, and the others would spend
@@ -35,7 +43,7 @@ pub(super) enum Need {
 
 #[derive(Default)]
 pub(super) struct Relay {
-    pub(super) need: Need,
+    need: Need,
     oldest: Option<Oldest>,
     sent: Option<Sent>,
     /// By origin.
@@ -71,6 +79,26 @@ impl Relay {
     #[inline]
     pub(super) fn is_idle(&self) -> bool {
         self.oldest.is_none() && self.carried.is_empty()
+    }
+
+    /// The algorithm has run a whole phase without reading the request.
+    pub(super) fn note_passed_over(&mut self) {
+        self.need = self.need.max(Need::Short);
+    }
+
+    /// This member is too slow to be heard in the rounds.
+    pub(super) fn note_unheard(&mut self) {
+        self.need = Need::All;
+    }
+
+    /// The algorithm has committed this request. If members take turns and the incarnation `own` has
+    /// carried batches of others, its next request would have to wait for theirs.
+    pub(super) fn note_request(&mut self, request: &[Batch], own: u64, intake: Intake) {
+        let is_own = |batch: &Batch| batch.origin() == own;
+        if request.last().is_some_and(is_own) {
+            let has_rivals = intake == Intake::InTurns && !request.iter().all(is_own);
+            self.need = if has_rivals { Need::Short } else { Need::None };
+        }
     }
 
     /// Returns the first of the `open` batches, if they are to be sent now. `None`: none waits.

@@ -109,6 +109,11 @@ impl<S: InnerMachine> Replica<S> {
             // If this replica leads, nothing else would show that they are lost.
             self.commands.are_misrouted = false;
             self.send_again();
+
+            // Own batches stay open while commands take another route.
+            if self.forwards_to() == self.me {
+                self.commands.skip_offered(self.offers.batches(), self.incarnation);
+            }
         }
 
         // An algorithm that passes a request over is helped by the relay. One that is only slow

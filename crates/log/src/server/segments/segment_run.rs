@@ -14,7 +14,7 @@ use crate::journal::{RoundEntry, Seat};
 use crate::machine::InnerMachine;
 use crate::ordering::segment::Cause;
 use crate::ordering::{Batches, SegmentNode};
-use crate::replica::{Replica, RunEnd};
+use crate::replica::{Intake, Replica, RunEnd};
 use heardof_core::Pid;
 use heardof_core::trace::Record;
 use heardof_node::meter::{Meter, NeededTurn};
@@ -218,11 +218,13 @@ impl SegmentRun {
             return Ok(());
         }
 
+        let intake =
+            if self.node.reads_in_any_phase() { Intake::AnyPhase } else { Intake::InTurns };
         let scanned = self.proposer.scan(&*self.node, |from, committed| {
             self.node.visit_committed(from, &mut |request| {
                 self.bytes += ENTRY_BYTES;
                 self.lags_since = None;
-                replica.note_request(&request.0, !self.node.reads_in_any_phase());
+                replica.note_request(&request.0, intake);
                 for batch in request.0.iter() {
                     if self.is_sealed && !injected(Bug::AppliedAfterSeal) {
                         return;
