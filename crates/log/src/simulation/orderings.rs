@@ -175,6 +175,13 @@ mod tests {
         }
     }
 
+    /// Four members take the fifth as their relay for a moment, when all links have become longer.
+    #[test]
+    #[ignore = "slow"]
+    fn a_route_that_returns_offers_no_copy() {
+        run_ordered("raft", Kind::Resources, 1194, false);
+    }
+
     /// Five members write, and a term of Raft takes five slow syncs.
     #[test]
     #[ignore = "slow"]
