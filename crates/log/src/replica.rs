@@ -482,6 +482,10 @@ impl<S: InnerMachine> Replica<S> {
         if own || foreign {
             self.leadership.count_own_slot(!foreign);
         }
+        if own && batch.origin() != self.incarnation && self.offers.are_open() {
+            let place = self.sessions.of(self.incarnation);
+            self.offers.drop_executed(&self.sessions, place);
+        }
         let mut is_lost = (is_replaced || has_gap) && self.commands.were_sent_for(slot);
         if let Some(leader) = batch.lead()
             && self.leadership.elect(slot + WINDOW, leader)

@@ -5,14 +5,15 @@
 //!   open   │ committed, not applied yet │ the request ·· perhaps a seal │
 //! ```
 //!
-//! A batch stays until it is applied, also through a seal. To apply one twice does no harm: sessions
-//! drop its commands, and a barrier only comes later.
+//! A batch stays until it or its commands are applied, also through a seal. To apply one twice does
+//! no harm: sessions drop its commands, and a barrier only comes later.
 
 use super::relay::{Intake, Relay};
 use super::retry::Route;
 use super::seals::padding;
+use super::sessions::Sessions;
 use super::{Access, Replica};
-use crate::batch::Batch;
+use crate::batch::{Batch, Record};
 use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
 use heardof_node::meter::BULK;
@@ -39,6 +40,8 @@ pub(super) struct Offers {
     pub(super) applicant: Option<u64>,
     /// Something is to be committed, even without commands.
     pub(super) needs_entry: bool,
+    /// The number of the batch that was last to be that entry.
+    entry: Option<u64>,
     /// This segment is to end, even if it is not full.
     needs_seal: bool,
 }
@@ -65,6 +68,22 @@ impl Offers {
     /// The replicas with the clients send these commands again, as far as they are still wanted.
     pub(super) fn drop_commands(&mut self) {
         self.open.retain(|batch| !batch.has_commands());
+    }
+
+    /// Drops the batches with only own commands that another member has committed. They may stay open
+    /// for long, and then every member would commit a copy. `own` is their place in `sessions`.
+    #[cold]
+    pub(super) fn drop_executed(&mut self, sessions: &Sessions, own: usize) {
+        let is_executed = |record: Record<'_>| {
+            matches!(record, Record::Command { .. }) && !sessions.is_new(own, &record)
+        };
+        let is_needed = |batch: &Batch| !batch.has_records() || Some(batch.number()) == self.entry;
+
+        let before = self.open.len();
+        self.open.retain(|batch| is_needed(batch) || !batch.records().all(is_executed));
+        if self.open.len() < before {
+            self.relay.note_other_route();
+        }
     }
 
     fn push(&mut self, batch: Batch) {
@@ -223,8 +242,11 @@ impl<S: InnerMachine> Replica<S> {
         let is_demanded = std::mem::take(&mut offers.needs_entry)
             | self.leadership.demand.take().is_some()
             | (starts_clock && offers.open.is_empty());
-        if is_demanded && self.request().next().is_none() {
-            self.push_offer(|origin, number, time| Batch::new(origin, number, None, time, &[]));
+        if is_demanded {
+            if self.request().next().is_none() {
+                self.push_offer(|origin, number, time| Batch::new(origin, number, None, time, &[]));
+            }
+            self.offers.entry = self.offers.open.back().map(Batch::number);
         }
         self.offer_seal(is_full);
     }
@@ -314,5 +336,31 @@ impl<S: InnerMachine> Replica<S> {
         let time = if self.may_time_offers() { self.stamp() } else { 0 };
         self.proposals.number += 1;
         self.offers.push(batch(self.incarnation, self.proposals.number, time));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::batch::{put_command, put_origin};
+
+    #[test]
+    fn only_a_batch_whose_commands_are_all_executed_is_dropped() {
+        let mut sessions = Sessions::default();
+        let own = sessions.of(7);
+        *sessions.last_mut(own, 0) = 2;
+
+        let mut offers = Offers { entry: Some(5), ..Offers::default() };
+        let contents =
+            [(None, &[1, 2][..]), (None, &[]), (Some(8), &[1]), (None, &[2, 3]), (None, &[2])];
+        for (number, (origin, commands)) in (1..).zip(contents) {
+            let mut records = vec![];
+            origin.into_iter().for_each(|origin| put_origin(&mut records, origin));
+            commands.iter().for_each(|command| put_command(&mut records, 0, *command, b""));
+            offers.push(Batch::new(7, number, None, 0, &records));
+        }
+
+        offers.drop_executed(&sessions, own);
+        assert_eq!(Vec::from_iter(offers.batches().map(Batch::number)), [2, 3, 4, 5]);
     }
 }

@@ -3,7 +3,7 @@
 //!
 //! A member whose batches stay open sends them to all others, which *carry* them in their own
 //! requests. From then on it [needs](Need) no wait for new batches, until a request of its own is
-//! committed.
+//! committed, or a delegate commits its commands.
 
 use crate::batch::Batch;
 use crate::elapsed::Elapsed;
@@ -89,6 +89,11 @@ impl Relay {
     /// This member is too slow to be heard in the rounds.
     pub(super) fn note_unheard(&mut self) {
         self.need = Need::All;
+    }
+
+    /// A delegate has committed the commands of open batches, and is likely to take the next ones.
+    pub(super) fn note_other_route(&mut self) {
+        self.need = Need::None;
     }
 
     /// The algorithm has committed this request. If members take turns and the incarnation `own` has

@@ -182,6 +182,13 @@ mod tests {
         run_ordered("raft", Kind::Resources, 1194, false);
     }
 
+    /// On narrow links, a slow member offers its commands and also sends them to a delegate.
+    #[test]
+    #[ignore = "slow"]
+    fn commands_that_a_delegate_has_committed_are_not_relayed() {
+        run_ordered("failing", Kind::Resources, 946, false);
+    }
+
     /// Five members write, and a term of Raft takes five slow syncs.
     #[test]
     #[ignore = "slow"]
