@@ -47,22 +47,20 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
             self.ask_for_history(source, clients);
         }
 
-        let applied = self.replica.applied();
-        if !self.peers.list[source].log_request.begin(applied, self.now, self.timing.allowance()) {
-            return;
-        }
-
         let (slot, asker) = match self.request(source, None) {
             (slot, Asker::Behind { .. }) if self.replica.tails_log() => (slot, Asker::Learner),
             request => request,
         };
-        clients.write(link, |out| Message::AskLog { slot, asker }.encode(out));
+        if self.peers.list[source].log_request.begin(slot, self.now, self.timing.allowance()) {
+            clients.write(link, |out| Message::AskLog { slot, asker }.encode(out));
+        }
     }
 
     /// From which slot on this replica asks that source, and as what.
     fn request(&self, source: usize, resumed: Option<u64>) -> (u64, Asker) {
         if let Some(slots) = self.programs.wanted_from(source) {
-            (self.replica.first_retained().max(slots), Asker::Replacing { resumed })
+            let slot = slots.clamp(self.replica.first_retained(), self.replica.applied());
+            (slot, Asker::Replacing { resumed })
         } else if self.replica.lacks_founding() && self.founders.has_log_begun() {
             (self.replica.applied(), Asker::Stateless { resumed })
         } else {
@@ -93,6 +91,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         self.catch_up.note_slot(self.time());
         if let Some(source) = source {
             self.peers.list[source].log_request.note_slot(slot);
+            self.programs.note_slot(source, slot);
         }
     }
 

@@ -88,6 +88,16 @@ impl Programs {
         self.wanted.filter(|_| self.needs.sources.contains(&who)).map(|(_, slots)| slots)
     }
 
+    /// A source that cannot copy its state sends its log instead, and the next request continues that.
+    /// Otherwise this replica could stay behind, and the inquiries that prevent the copy wait for it.
+    pub(super) fn note_slot(&mut self, from: usize, slot: u64) {
+        if let Some((_, slots)) = &mut self.wanted
+            && self.needs.sources.contains(&from)
+        {
+            *slots = slot.saturating_add(1).max(*slots);
+        }
+    }
+
     pub(super) fn note_copy(&mut self, is_readable: bool, now: u64) {
         let spent = self.wanted.take().map_or(0, |(since, _)| now.saturating_sub(since));
         let least = if is_readable { MIN_PAUSE } else { PAUSE_AFTER_UNREADABLE };

@@ -512,6 +512,7 @@ mod tests {
     use super::super::sample::assert_covered;
     use super::super::world::Host;
     use super::*;
+    use crate::replica::WINDOW;
     use std::cell::Cell;
 
     const THREE_MEMBERS: Shape = Shape {
@@ -596,6 +597,34 @@ mod tests {
                 }
             }
         }
+    }
+
+    /// The others copy no state during an inquiry, and their inquiries wait for a member that answers.
+    #[test]
+    fn a_member_that_is_refused_a_copy_still_gets_the_log() {
+        let mut world = World::new(0, Shape { size_divisor: 1 << 8, ..THREE_MEMBERS });
+        world.use_orderings(orderings_named("stable_log"));
+        world.hosts.iter_mut().for_each(|host| host.program = Program::Strict { below: u32::MAX });
+        world.make_whole();
+        world.await_handles();
+        world.load = Some(MS);
+        world.run_for(2 * TIMEOUT);
+
+        world.crash(2, Crash::Process);
+        world.hosts[2].program = Program::Defective;
+        world.start(2);
+        world.run_for(TIMEOUT);
+
+        // It misses more slots than one answer has.
+        world.network.borrow_mut().break_links(&[(0, 2), (1, 2)]);
+        let end = world.hosts[2].view().applied + 3 * WINDOW;
+        assert!(world.run_until(PATIENCE, |world| world.hosts[0].view().applied > end));
+        world.network.borrow_mut().break_links(&[]);
+        (0..2).for_each(|other| world.network.borrow_mut().reset_connections(2, other));
+
+        let has_log = world.run_until(10 * TIMEOUT, |world| world.hosts[2].view().applied > end);
+        assert!(has_log, "host 2 stays before slot {end}:\n{}", world.describe());
+        assert!(world.run_until(PATIENCE, are_ready), "{}", world.describe());
     }
 
     #[test]
