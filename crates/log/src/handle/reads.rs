@@ -38,7 +38,8 @@ impl<S: Replicated> Log<S> {
     /// [`is_read_abandoned`](crate::is_read_abandoned).
     ///
     /// # Errors
-    /// If the replica has ended, or `read` panics.
+    /// If the replica has ended, or `read` panics. During a deployment, [`Error::Unknown`] if this
+    /// replica finds meanwhile that its answers differ from those of the reference program; read again.
     pub fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&S) -> T + Send + 'static,

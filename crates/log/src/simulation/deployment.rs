@@ -628,6 +628,29 @@ mod tests {
     }
 
     #[test]
+    fn the_last_read_is_repeated_if_it_finds_that_a_cache_differs() {
+        let mut world = World::new(0, THREE_MEMBERS);
+        world.use_orderings(orderings_named("slots"));
+        world.make_whole();
+        world.write_more(5);
+        world.check();
+
+        world.terminate(2);
+        world.hosts[2].program = Program::Reworded;
+        world.start(2);
+        world.recover("not all members become ready", are_ready);
+
+        for _ in 0..20 {
+            world.write_more(1);
+            world.load = None;
+            world.read_ledger(2);
+        }
+        assert!(
+            world.oracle.borrow().coverage.contains_key("last reads from a cache that differs")
+        );
+    }
+
+    #[test]
     #[ignore = "slow"]
     fn no_deployment_changes_an_acknowledged_result() {
         let events = [

@@ -39,6 +39,8 @@ pub(super) struct View {
     pub(super) term_start: u64,
     #[cfg(test)]
     pub(super) log_time: Option<u64>,
+    /// How often its answers have differed from those of the reference program.
+    pub(super) differences: u64,
     #[cfg(test)]
     pub(super) reference: Option<crate::program_id::ProgramId>,
     /// The time and the offset in its applied slots.
@@ -77,6 +79,7 @@ impl View {
             term_start: replica.term_start(),
             #[cfg(test)]
             log_time: replica.log_time(),
+            differences: replica.machine().program().map_or(0, |report| report.status.differences),
             #[cfg(test)]
             reference: replica.machine().program().and_then(|report| report.status.reference),
             applied_clock: replica.applied_clock(),

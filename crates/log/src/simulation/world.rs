@@ -20,7 +20,7 @@ use crate::progress::Heartbeat;
 use crate::remedies::Remedies;
 use crate::run::{Admission, Contact};
 use crate::state::fault::StateFault;
-use crate::{Config, Event, Members, OnDisk, Ordering, Start};
+use crate::{Config, Error, Event, Members, OnDisk, Ordering, Start};
 use heardof_sim::platform::{Network, Random, Weather};
 use std::cell::{Cell, RefCell};
 use std::io;
@@ -622,12 +622,22 @@ impl World {
 
         // A cancelled command may be applied just after a read. The next read must have it.
         let mut delivered = 0;
+        let mut differences = Some(self.hosts[host].view().differences);
         loop {
             let read = self.handle(host).expect("it has just opened").read_ledger();
-            let ledger = self
-                .wait_for(host, read, PATIENCE)
-                .and_then(Result::ok)
-                .unwrap_or_else(|| panic!("host {host} answers no read"));
+            let ledger = match self.wait_for(host, read, PATIENCE) {
+                Some(Ok(ledger)) => ledger,
+                // A cache that differs fails the reads under way. Without load, the next copy lasts.
+                Some(Err(Error::Unknown))
+                    if differences.is_some_and(|it| self.hosts[host].view().differences > it) =>
+                {
+                    self.count("last reads from a cache that differs");
+                    differences = None;
+                    continue;
+                }
+                failure => panic!("host {host} answers no read: {:?}", failure.map(Result::err)),
+            };
+
             let executed = ledger.executed.len();
             assert!(executed >= delivered, "a read at host {host} lacks delivered entries");
 
