@@ -1,12 +1,13 @@
 //! Bugs to inject: plausible mistakes in a tool, which its tests have to find (`testing/canaries`).
 //!
 //! Where one belongs, the code asks whether it is there:
-//! `section.round == self.round || injected(Bug::LateCounts) && ..`. Without the feature `canaries`
-//! of the crate that asks, the answer is a constant, false, and nothing is left of the question.
+//! `section.round == self.round || injected(Bug::LateCounts) && ..`. The answer is the constant `false`,
+//! except in the unit tests of the crate that asks, and with its feature `canaries`.
 //! Only a crate outside the workspace may switch the feature on, for Cargo gives a crate the
 //! features that any crate in the build requests; `xtask tidy` checks that.
 
 /// Declares the bugs of a crate: `Bug`, `injected`, and with the feature `canaries` also `inject`.
+/// A unit test sets the thread-local `INJECTED` instead.
 ///
 /// ```text
 /// heardof_core::bugs! {
@@ -37,14 +38,14 @@ macro_rules! bugs {
         }
 
         /// Whether this bug is there.
-        #[cfg(not(feature = "canaries"))]
+        #[cfg(not(any(test, feature = "canaries")))]
         #[inline(always)]
         pub(crate) const fn injected(_: Bug) -> bool {
             false
         }
 
         /// Known when this is compiled, so that nothing at run time can change it.
-        #[cfg(not(feature = "canaries"))]
+        #[cfg(not(any(test, feature = "canaries")))]
         const _: () = {
             let mut k = 0;
             while k < Bug::ALL.len() {
@@ -52,6 +53,19 @@ macro_rules! bugs {
                 k += 1;
             }
         };
+
+        #[cfg(all(test, not(feature = "canaries")))]
+        thread_local! {
+            /// The bug that a unit test has injected. Other tests run in other threads.
+            pub(crate) static INJECTED: std::cell::Cell<Option<Bug>> =
+                const { std::cell::Cell::new(None) };
+        }
+
+        /// Whether this bug is there.
+        #[cfg(all(test, not(feature = "canaries")))]
+        pub(crate) fn injected(bug: Bug) -> bool {
+            INJECTED.get() == Some(bug)
+        }
 
         #[cfg(feature = "canaries")]
         pub use injecting::{inject, injected};

@@ -26,6 +26,7 @@
 //! | `costs`, `thrift` | the syncs of reads and of an idle cluster; the pause when a member shuts down; the frames that a busy leader delays |
 //! | `clock_faults` | stalls, pauses, downtimes, and slewed or stepped clocks, which must shorten no lease |
 //! | `timers` | a state with timers, in storms and deployments; one that stays due, or panics |
+//! | `script`, `scripts` | regression tests that build a situation step by step; one for each injected bug |
 //! | `oracle`, `lockstep`, `segments`, `true_time` | what must hold |
 //! | `digest` | one number for the behaviour of a run, which a refactoring must keep |
 //! | [`testing`] | the same world for a user's state |
@@ -68,6 +69,10 @@ mod rollout;
 mod runbook;
 #[cfg(test)]
 mod sample;
+#[cfg(test)]
+mod script;
+#[cfg(test)]
+mod scripts;
 mod segments;
 mod stale_reads;
 mod state_faults;

@@ -228,14 +228,6 @@ fn cluster(seed: u64, replicas: usize, has_disks: bool) -> World {
 }
 
 impl World {
-    fn leader_at(&self, host: usize) -> usize {
-        self.hosts[host].view().leader
-    }
-
-    fn cut(&self, duration: u64, cut: Cut) {
-        self.network.borrow_mut().weather.cut = Some((self.now() + duration, cut));
-    }
-
     /// A further client of a bare replica.
     pub(super) fn connect(&self, host: usize) -> End {
         self.network.borrow_mut().connect(None, host)
