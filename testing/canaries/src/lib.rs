@@ -9,7 +9,6 @@
 //!     Canary ──► injected in the node, or a wrong text ──► campaign, seed by seed ──► Found: in how many seeds, and how
 //! ```
 
-pub mod known;
 pub mod texts;
 pub mod wrong_axioms;
 
@@ -23,7 +22,6 @@ use heardof_core::trace::algorithm_name;
 use heardof_node::faulty::Lie;
 use heardof_node::injected_bug::{Bug, inject};
 use heardof_sim::{Choices, Condition, FaultKind, Swarm, Tally, What, campaign};
-use known::{KnownSeed, Subject};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use texts::{EarlyCommit, PrimaryCopy, Successors, Tosses, UniformVotingKeepsVote};
@@ -85,8 +83,6 @@ pub struct Found {
     pub runs: u64,
     /// In so many in this way.
     pub by: BTreeMap<What, u64>,
-    /// The first seed whose run has failed.
-    pub first: Option<u64>,
 }
 
 impl Canary {
@@ -132,13 +128,6 @@ impl Canary {
         Canary { name, says, slots: 50, ..Canary::nothing::<P>() }
     }
 
-    /// Whether one of so many seeds finds it, from its [known] one on.
-    pub fn is_found(&self, seeds: u64, threads: usize) -> bool {
-        let known = KnownSeed::of(Subject::Node, self.name);
-        let found = self.hunt(&Swarm::default(), known.first()..known.first() + seeds, 1, threads);
-        found.first.inspect(|seed| known.confirm(*seed)).is_some()
-    }
-
     /// Runs these seeds until it was found often enough. One hunt at a time: what is injected is in
     /// every node of the program.
     pub fn hunt(&self, swarm: &Swarm, mut seeds: Range<u64>, enough: u64, threads: usize) -> Found {
@@ -156,7 +145,6 @@ impl Canary {
             seeds.start = some.end;
 
             let tally = (self.algorithm.simulate)(swarm.clone(), some, threads);
-            found.first = found.first.or(tally.first.keys().next().copied());
             found.seeds += tally.runs;
             found.runs += if self.is_belief { tally.outside } else { tally.failed_runs };
             tally

@@ -16,7 +16,6 @@
 
 mod seeds;
 
-use heardof_canaries::known::Subject;
 use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
 use heardof_log::internal::{Bug, Kind, ORDERINGS, digest_of, inject};
 use heardof_log::internal::{run_deployment, run_ordered, run_timers};
@@ -57,6 +56,17 @@ const DEPLOYMENTS: &str = "deployments";
 
 /// The bugs that only broken links or a distant member show.
 const OF_TOPOLOGY: [Bug; 3] = [Bug::StandsAlone, Bug::RelayUnused, Bug::DistanceIgnored];
+
+/// The bugs that fewer than one random run in 400 shows. Only their scripts have to detect them.
+const RARE: [Bug; 7] = [
+    Bug::ReadyUnstored,
+    Bug::RemovalCountsAll,
+    Bug::WitnessForgets,
+    Bug::SuspectsIgnored,
+    Bug::DoubtfulStateCopied,
+    Bug::FoundingUnstored,
+    Bug::NewestVersionProposed,
+];
 
 /// A bug of the log or of its node.
 #[derive(Clone, Copy)]
@@ -108,14 +118,16 @@ fn find_bug(bug: Canary, seeds: u64) -> bool {
         Canary::Log(bug) => inject(Some(bug)),
         Canary::Node(bug) => node::inject(Some(bug)),
     }
-    seeds::is_found(Subject::Log, &bug.to_string(), &run, seeds, || {
+    seeds::is_found(&bug.to_string(), &run, seeds, || {
         inject(None);
         node::inject(None);
     })
 }
 
 fn find_bugs(seeds: u64) -> bool {
-    Canary::all().filter(|bug| !find_bug(*bug, seeds)).count() == 0
+    let is_rare = |canary: &Canary| matches!(canary, Canary::Log(bug) if RARE.contains(bug));
+    println!("left to their scripts: {RARE:?}");
+    Canary::all().filter(|bug| !is_rare(bug) && !find_bug(*bug, seeds)).count() == 0
 }
 
 /// Returns whether all runs pass.

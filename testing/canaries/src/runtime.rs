@@ -14,7 +14,6 @@
 mod seeds;
 
 use heardof_canaries::OF_RUNTIME;
-use heardof_canaries::known::Subject;
 use heardof_node::injected_bug as node;
 use heardof_runtime::injected_bug as runtime;
 use heardof_runtime::simulation::{Coverage, run, run_byzantine, run_calls};
@@ -63,7 +62,7 @@ impl Canary {
         // Without a kind, the runs have a faulty member.
         let run =
             |seed| kind.map_or_else(|| run_byzantine(seed, false), |kind| run(kind, seed, false));
-        seeds::is_found(Subject::Runtime, name, &run, seeds, || {
+        seeds::is_found(name, &run, seeds, || {
             node::inject(None);
             runtime::inject(None);
         })

@@ -1,7 +1,6 @@
 //! Runs the seeds of a simulation on all cores, for `log-canaries` and `runtime-canaries`. For
 //! example, `campaign(kinds, run, 0, 5000)` lists the seeds for which `run` panics.
 
-use heardof_canaries::known::{KnownSeed, Subject};
 use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
 use heardof_log::internal::Kind;
 use heardof_node::injected_bug::Bug;
@@ -111,11 +110,10 @@ pub fn kind_for(bug: Bug) -> Kind {
     }
 }
 
-/// Whether one of so many seeds, from the known one on, fails with the injected bug and passes after
-/// `repair` has removed it. Prints the result.
-pub fn is_found(subject: Subject, name: &str, run: Run<'_>, seeds: u64, repair: fn()) -> bool {
-    let known = KnownSeed::of(subject, name);
-    let (failures, _) = simulate(run, known.first()..known.first() + seeds, true);
+/// Whether one of so many seeds fails with the injected bug and passes after `repair` has removed
+/// it. Prints the result.
+pub fn is_found(name: &str, run: Run<'_>, seeds: u64, repair: fn()) -> bool {
+    let (failures, _) = simulate(run, 0..seeds, true);
     repair();
 
     let Some((seed, why)) = failures.into_iter().next() else {
@@ -128,7 +126,6 @@ pub fn is_found(subject: Subject, name: &str, run: Run<'_>, seeds: u64, repair: 
     }
 
     println!("{name:<24} found by seed {seed}: {why}");
-    known.confirm(seed);
     true
 }
 

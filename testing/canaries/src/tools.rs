@@ -10,7 +10,6 @@ use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Fault, Judge};
 use heardof_campaign::reading::read;
 use heardof_campaign::{diagrams, features, phases, ranked, renamed};
-use heardof_canaries::known::{KnownSeed, Subject};
 use heardof_canaries::wrong_axioms::WRONG_AXIOMS;
 use heardof_certify::injected_bug::SORTS_APART;
 use heardof_check::injected_bug as check;
@@ -25,10 +24,10 @@ use std::time::Duration;
 
 /// The most that the prover may take for one condition.
 const TIMEOUT: Duration = Duration::from_millis(300);
-/// The first word of the line with which a hunt tells its conditions so far, and its next seed.
+/// The first word of the line with which a hunt tells its conditions so far.
 const SO_FAR: &str = "...";
 
-/// The bugs that random texts rarely expose, each with a file that does. All others have a known seed.
+/// The bugs that random texts rarely expose, each with a file that does.
 const KNOWN_FILES: [(&str, &str); 11] = [
     ("always-passed-on", "testdata/soundness/ticket.rs"),
     ("choice-drawn-out", "testdata/soundness/filter.rs"),
@@ -216,7 +215,6 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
     use prove::Bug::{EventsCoincide, OnlyFirstComponent, RankMayRise};
 
     injected.inject();
-    let known = KnownSeed::of(Subject::Tools, injected.name());
     let judge = Judge::new(TIMEOUT).map_err(|error| error.to_string())?;
     let search = |first, most| match injected {
         Injected::Check(OrderIgnored) => {
@@ -245,7 +243,7 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
     };
 
     let Hunt { conditions, found } =
-        if files.is_empty() { search(known.first(), most) } else { look(&judge, files)? };
+        if files.is_empty() { search(0, most) } else { look(&judge, files)? };
     let input = |seed| if files.is_empty() { format!("seed {seed}") } else { "a file".into() };
     let how = found.as_ref().map(|(seed, fault)| format!("{}: {}", input(*seed), fault.kind));
     tell(injected, conditions, how);
@@ -260,7 +258,6 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
         println!("    That input also fails without the bug.");
         return Ok(false);
     }
-    confirm(injected, files, seed);
     Ok(true)
 }
 
@@ -278,10 +275,9 @@ fn apart(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
     let output = BufReader::new(child.stdout.take().expect("it is piped"));
 
     let mut conditions = 0;
-    let mut seed = 0;
     for line in output.lines().map_while(Result::ok) {
         match progress(&line) {
-            Some(so_far) => (conditions, seed) = so_far,
+            Some(so_far) => conditions = so_far,
             None => println!("{line}"),
         }
     }
@@ -294,23 +290,14 @@ fn apart(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
         }
         None => {
             tell(injected, conditions, Some("the program was killed by a signal".into()));
-            confirm(injected, files, seed);
             Ok(!matches!(injected, Injected::Nothing))
         }
     }
 }
 
-/// The numbers of a line that begins with [`SO_FAR`].
-fn progress(line: &str) -> Option<(usize, u64)> {
-    let mut words = line.strip_prefix(SO_FAR)?.split_whitespace();
-    Some((words.next()?.parse().ok()?, words.last()?.parse().ok()?))
-}
-
-/// Takes a seed from which on a bug is found at once.
-fn confirm(injected: Injected, files: &[String], seed: u64) {
-    if files.is_empty() && !matches!(injected, Injected::Nothing) {
-        KnownSeed::of(Subject::Tools, injected.name()).confirm(seed);
-    }
+/// The number of conditions in a line that begins with [`SO_FAR`].
+fn progress(line: &str) -> Option<usize> {
+    line.strip_prefix(SO_FAR)?.split_whitespace().next()?.parse().ok()
 }
 
 fn tell(injected: Injected, conditions: usize, how: Option<String>) {

@@ -4,8 +4,7 @@
 use heardof_canaries::{canaries, of_kind, right};
 use heardof_sim::{FaultKind, Swarm};
 
-/// If its known seed is outdated, a bug that one seed in a hundred finds is missed here once in
-/// 20 000 times.
+/// A bug that one seed in a hundred finds is missed here once in 20 000 times.
 const SEEDS: u64 = 1000;
 
 /// One test, for what is injected is in every node of the program.
@@ -17,7 +16,8 @@ fn canaries_are_found() {
     }
     let mut alive = vec![];
     for canary in canaries() {
-        alive.extend((!canary.is_found(SEEDS, 2)).then_some(canary.name));
+        let found = canary.hunt(&Swarm::default(), 0..SEEDS, 1, 2);
+        alive.extend((found.runs == 0).then_some(canary.name));
     }
     for kind in FaultKind::ALL {
         let [with, without] = of_kind(kind).hunt(SEEDS, 1, 2);
