@@ -1,4 +1,4 @@
-// expect: check => exit 2
+// expect: check => exit 2: `Ctx` contains itself
 use heardof::prelude::*;
 
 type Ctx = Ctx;

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: a guard on overlapping alternatives is outside the subset
 use heardof::prelude::*;
 
 #[derive(State)]

@@ -1,4 +1,4 @@
-// expect: prove --timeout 5s => exit 1 2 3
+// expect: prove --timeout 5s => exit 1 3
 // After a bad first round the second never ends, so no good phase begins.
 use heardof::prelude::*;
 

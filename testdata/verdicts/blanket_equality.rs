@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: `PartialEq` is implemented twice for `W`: its derive has it
 // `==` with a reference calls the hand-written `eq`.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 1 2 3: this attribute is outside the subset in the arguments of a macro
 // Compiled, the assertion fails.
 use heardof::prelude::*;
 

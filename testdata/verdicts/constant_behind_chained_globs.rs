@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: `yes` is also an item in scope, so this pattern may compare instead of binding
 // Each glob import depends on the one before it, and the last brings a constant into a pattern.
 use heardof::prelude::*;
 #[derive(Data)]

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: the component `Below` (Inner) uses `Block`, `Sync` or `choose_from`, which copies cannot
 // `d` is false in Rust. Copies store only whether `ready` goes ahead, so they cannot name `Block`.
 use heardof::components::*;
 use heardof::prelude::*;

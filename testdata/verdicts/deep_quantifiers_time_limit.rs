@@ -1,4 +1,4 @@
-// expect: check -n 5 --timeout 1s => exit 0 2 3
+// expect: check -n 5 --timeout 1s => exit 0 3
 // One evaluation of the claim takes 5^16 steps.
 use heardof::prelude::*;
 

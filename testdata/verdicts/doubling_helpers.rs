@@ -1,4 +1,4 @@
-// expect: check -n 1 --timeout 1s => exit 0 2 3
+// expect: check -n 1 --timeout 1s => exit 0 3
 // One call makes 2^40 calls, and none has a quantifier.
 use heardof::prelude::*;
 

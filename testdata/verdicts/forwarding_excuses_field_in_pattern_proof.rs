@@ -1,4 +1,4 @@
-// expect: prove --timeout 5s => exit 1 2 3
+// expect: prove --timeout 5s => exit 1 3
 // Termination reads a field that is no output, through a pattern.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 1 2 3: this default may be that of an array or of a `Vec`
 // Compiled, the array is [false, false], not empty.
 use heardof::prelude::*;
 

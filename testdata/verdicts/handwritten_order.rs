@@ -1,4 +1,4 @@
-// expect: prove => exit 2
+// expect: prove => exit 2: `PartialOrd` is implemented twice for `K`: its derive has it
 use heardof::prelude::*;
 
 #[derive(Data)]

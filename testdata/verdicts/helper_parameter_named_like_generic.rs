@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: `V` is another type in `impl Process`
 // The helper's `V` is `i32`, and no `i32` occurs in the state.
 use heardof::prelude::*;
 

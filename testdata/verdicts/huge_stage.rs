@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: a stage is at most 100
 use heardof::prelude::*;
 
 #[derive(State)]

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: the tools cannot tell what the local name `V` stands for
 // An `impl` in a function names its type through a local alias.
 use heardof::prelude::*;
 #[derive(Data)]

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: the tools cannot tell what the local name `A` stands for
 // An `impl` in a function names its type through a local import.
 use heardof::prelude::*;
 #[derive(Data)]

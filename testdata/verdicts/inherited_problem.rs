@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 2
+// expect: check -n 2 => exit 2: the problem `Consensus` is a supertrait of `Strong`, and is not listed
 use heardof::prelude::*;
 
 #[pure]

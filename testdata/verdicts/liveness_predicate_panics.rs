@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 2
+// expect: check -n 2 => exit 2: has no result: a subtraction went below zero
 // The predicate panics exactly in the states that never terminate.
 use heardof::prelude::*;
 

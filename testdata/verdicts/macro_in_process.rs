@@ -1,4 +1,4 @@
-// expect: prove => exit 2
+// expect: prove => exit 2: the tools cannot read the items that `byzantine!` writes
 use heardof::prelude::*;
 
 macro_rules! byzantine { () => { fn faults(_: &()) -> Faults { Faults::Byzantine { at_most: 1 } } }; }

@@ -1,4 +1,4 @@
-// expect: check -n 1 --timeout 5s => exit 0 2 3
+// expect: check -n 1 --timeout 5s => exit 0 2 3: more than 10 nested uses of a computed system
 // Thirty nested quantifiers over a computed system, which take one step each.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: `wrap` would receive a mutable reference to the state
 // The helper returns a mutable reference into the state, so compiled code violates `claim`.
 use heardof::prelude::*;
 #[derive(Data)] pub struct W { pub a: bool }

@@ -1,4 +1,4 @@
-// expect: prove => exit 2
+// expect: prove => exit 2: `W` has its own `clone`, which the tools cannot read
 use heardof::prelude::*;
 
 #[derive(Data)]

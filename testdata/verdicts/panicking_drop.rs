@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: `Drop` for a value is outside the subset
 // The assignment drops the old value, which panics.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: `same` would receive a mutable reference to the state
 // The helper returns the `&mut Set`.
 use heardof::prelude::*;
 

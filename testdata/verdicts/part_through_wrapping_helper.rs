@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: `wrap` would receive a mutable reference to the state
 // The option holds the `&mut Set`.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: prove => exit 2
+// expect: prove => exit 2: `never` is a waypoint before `A`, the first round of the phase
 use heardof::prelude::*;
 
 #[derive(State)]

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: `property` is not a mark here
 use heardof::prelude::*;
 
 #[derive(State)]

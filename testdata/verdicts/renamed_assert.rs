@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 1 2 3: `assert_eq!` may not be the macro of the standard library here
 // The renaming hides the standard macro.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: prove => exit 2
+// expect: prove => exit 2: `g` is another name for `f`, which the tools cannot follow
 use heardof::prelude::*;
 
 mod a { use heardof::prelude::*; #[pure] pub fn f(b: bool) -> bool { b } #[pure] pub fn g(b: bool) -> bool { !b } }

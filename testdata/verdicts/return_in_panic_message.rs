@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 0 2
+// expect: check -n 1 => exit 0 2: `return`, `?`, `break` and `continue` are outside the subset in the message of a panic
 // Compiled, the function returns first.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 2 => exit 2
+// expect: check -n 2 => exit 2: `standard!` belongs in a problem
 use heardof::prelude::*;
 
 #[derive(State)]

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: `(Option<usize>, bool)` and `(Option<u32>, ?)` are different types
 use heardof::prelude::*;
 
 #[derive(State)]

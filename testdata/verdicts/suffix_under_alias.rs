@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: `u8` is not the built-in type here
 // A suffix always means the primitive type: the sum overflows.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 1 2 3: a mutable reference to a mutable reference is outside the subset here
 // Compiled, the references are swapped, not the values.
 use heardof::prelude::*;
 

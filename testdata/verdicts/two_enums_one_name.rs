@@ -1,4 +1,4 @@
-// expect: prove => exit 2
+// expect: prove => exit 2: two different types are called `K`
 use heardof::prelude::*;
 
 pub mod a { use heardof::prelude::*; #[derive(Data)] pub enum K { Low, High } }

@@ -1,4 +1,4 @@
-// expect: prove => exit 2
+// expect: prove => exit 2: two different rounds are called `A`
 use heardof::prelude::*;
 
 pub mod late { pub struct A; }

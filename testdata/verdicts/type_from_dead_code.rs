@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 1 3
 // Compiled, `a` is a u8 and underflows.
 use heardof::prelude::*;
 

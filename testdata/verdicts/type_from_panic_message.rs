@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 1 3
 // Compiled, `at` is a usize and underflows.
 use heardof::prelude::*;
 

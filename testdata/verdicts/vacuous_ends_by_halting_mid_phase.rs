@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 1 3
 use heardof::prelude::*;
 pub struct B; #[round] impl Round<P> for B{type Message=u64; fn send(p:&P,ctx:&Context)->Outbox<u64>{broadcast(0)} fn update(p:&mut P,mailbox:&Mailbox<u64>,ctx:&Context){p.bad=mailbox.len()<ctx.n();} }
 #[derive(State)]  pub struct P{pub bad:bool,pub done:bool,}

@@ -1,4 +1,4 @@
-// expect: prove => exit 1 2 3
+// expect: prove => exit 1 3
 use heardof::prelude::*;
 
 #[derive(State)]  pub struct P{pub bad:bool,pub done:bool,pub x:Set<bool>}

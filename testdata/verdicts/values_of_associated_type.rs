@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: the integer type behind `Message` is not visible here
 // The value 3 occurs as a `u8`.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 2
+// expect: check -n 1 => exit 2: the integer type behind `T` is not visible here
 // The quantifier ranges over `u8`.
 use heardof::prelude::*;
 

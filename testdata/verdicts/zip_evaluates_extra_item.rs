@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 0 2
+// expect: check -n 1 => exit 0 2: Rust does not specify whether `zip` evaluates an item
 // Compiled with rustc 1.95, there is no panic (std leaves this open).
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: check -n 4 --phases 1 => exit 0 2
+// expect: check -n 4 --phases 1 => exit 0
 // `get(..=usize::MAX)` is `None`, and does not overflow.
 use heardof::prelude::*;
 

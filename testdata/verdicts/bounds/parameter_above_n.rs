@@ -1,4 +1,4 @@
-// expect: check -n 1..3 => exit 1 2 3
+// expect: check -n 1..3 => exit 1 3
 use heardof::prelude::*;
 
 #[derive(Data)] pub struct Q { pub limit: usize }

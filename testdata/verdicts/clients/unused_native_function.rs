@@ -1,4 +1,4 @@
-// expect: prove --threads 1 => exit 1 2 3
+// expect: prove --threads 1 => exit 1 3
 // After 400 idle rounds the owner writes a value that no client has asked for. Beside the native
 // function `describe`, the rule against that cannot be added, so nothing covers `linearizable`.
 use heardof::prelude::*;

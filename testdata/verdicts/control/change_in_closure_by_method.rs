@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 1 2
+// expect: check -n 1 => exit 1 2: `push` changes a value that cannot change here
 // `push` in a closure changes the state.
 use heardof::prelude::*;
 #[derive(State)]

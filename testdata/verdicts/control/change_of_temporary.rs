@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 0 2
+// expect: check -n 1 => exit 0 2: `pop` changes a value that cannot change here
 // `pop` changes the copy.
 use heardof::prelude::*;
 #[derive(State)]

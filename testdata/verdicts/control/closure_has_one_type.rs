@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 1 2
+// expect: check -n 1 => exit 1 2: the integer type behind `a parameter or result of the closure` is not visible here
 // The first call makes `k` a `u8`, so the second overflows.
 use heardof::prelude::*;
 #[derive(State)]

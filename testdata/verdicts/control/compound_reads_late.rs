@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 1 2
+// expect: check -n 1 => exit 1 2: `bump` changes a value that cannot change here
 // Rust reads `p.x` after the call, and computes 11.
 use heardof::prelude::*;
 #[derive(State)]

@@ -1,4 +1,4 @@
-// expect: check -n 1 => exit 0 2
+// expect: check -n 1 => exit 0 2: this default may be that of an array or of a `Vec`
 // The default of an array has its length.
 use heardof::prelude::*;
 #[derive(State)]

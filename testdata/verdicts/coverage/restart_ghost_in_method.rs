@@ -1,4 +1,4 @@
-// expect: prove => exit 2
+// expect: prove => exit 2: a ghost field keeps its value in a restart
 // The assignment to the ghost field in the method would have no effect.
 use heardof::prelude::*;
 #[pure]

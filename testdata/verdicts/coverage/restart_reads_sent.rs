@@ -1,4 +1,4 @@
-// expect: prove => exit 2
+// expect: prove => exit 2: only the tools fill `sent`, and a node leaves it empty
 // `restart` would see an empty history.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: prove => exit 2
+// expect: prove => exit 2: the module `quorum` could be
 use heardof::prelude::*;
 mod quorum;
 

@@ -1,4 +1,4 @@
-// expect: prove --threads 1 => exit 1 2
+// expect: prove --threads 1 => exit 1 2: with restarts, a property of steps may pass a system only in a variable that never changes
 // A restart forgets a decision that is not synced yet. After `s = new`, the variable must not show
 // the states that `old` would.
 use heardof::prelude::*;

@@ -1,4 +1,4 @@
-// expect: check -n 2 --phases 3 => exit 2
+// expect: check -n 2 --phases 3 => exit 2: a whole state must not be sent, stored or compared
 // A restart forgets a decision that is not synced yet. It takes its state from the parameters.
 // The restart must count as changing every field, and a state among the parameters is then refused.
 use heardof::prelude::*;

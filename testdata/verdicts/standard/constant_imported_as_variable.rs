@@ -1,4 +1,4 @@
-// expect: check => exit 2
+// expect: check => exit 2: `low` is imported here, and is also a name in a pattern
 // `low` compares with the constant.
 use heardof::prelude::*;
 const LOW: u8 = 1;

@@ -1,4 +1,4 @@
-// expect: check => exit 2
+// expect: check => exit 2: Rust evaluates the left side first for a `Duration`
 // Unlike for an integer, the index is evaluated first.
 use heardof::prelude::*;
 use std::time::Duration;

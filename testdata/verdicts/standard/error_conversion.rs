@@ -1,4 +1,4 @@
-// expect: check => exit 2
+// expect: check => exit 2: `Result<(), Low>` and `Result<(), High>` are different types
 // `?` calls `From`, which the tools do not read.
 use heardof::prelude::*;
 #[derive(Data)] pub struct Low;

@@ -1,4 +1,4 @@
-// expect: check => exit 2
+// expect: check => exit 2: `?` may convert an `i32` to this error of type `i64`
 // The sum is an `i32` and overflows, although the error is an `i64`.
 use heardof::prelude::*;
 fn f(n: usize) -> Result<(), i64> { let mut e = 2147483647; if n > 1 { e += 1; } Err(e)?; Ok(()) }

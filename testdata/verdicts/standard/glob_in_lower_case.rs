@@ -1,4 +1,4 @@
-// expect: prove --no-infer => exit 1 2
+// expect: prove --no-infer => exit 1 2: `leader` is imported here, and is also a name in a pattern
 // `leader` is a variant, although it is spelled like a variable.
 use heardof::prelude::*;
 #[derive(Data, Copy)] pub enum Role { Follower, leader }

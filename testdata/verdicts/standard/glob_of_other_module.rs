@@ -1,4 +1,4 @@
-// expect: check => exit 2
+// expect: check => exit 2: `Role::*` gives `leader` a meaning that the tools cannot follow
 // The same for an enum that is declared elsewhere.
 use heardof::prelude::*;
 mod roles { use super::*; #[derive(Data, Copy)] pub enum Role { Follower, leader } }

@@ -1,4 +1,4 @@
-// expect: prove --no-infer => exit 1 2
+// expect: prove --no-infer => exit 1 2: `Down::*` gives `High` a meaning that the tools cannot follow
 // The inner glob hides the outer names.
 use heardof::prelude::*;
 #[derive(Data)] pub enum Up { Low, High }

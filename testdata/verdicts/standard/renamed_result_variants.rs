@@ -1,4 +1,4 @@
-// expect: check => exit 2
+// expect: check => exit 2: `Ok` is not a struct or enum of the algorithm
 // `Ok` is the `Err` of std here.
 use heardof::prelude::*;
 use std::result::Result::Err as Ok;

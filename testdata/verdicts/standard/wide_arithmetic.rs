@@ -1,4 +1,4 @@
-// expect: check => exit 2
+// expect: check => exit 2: a `u128` can only be compared and converted
 // The tools do not calculate in `u128`.
 use heardof::prelude::*;
 use std::time::Duration;

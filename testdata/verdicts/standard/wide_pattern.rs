@@ -1,4 +1,4 @@
-// expect: check => exit 2
+// expect: check => exit 2: a `u128` can only be compared and converted
 // A `u128` is not matched against a number.
 use heardof::prelude::*;
 use std::time::Duration;

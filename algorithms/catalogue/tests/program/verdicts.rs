@@ -1,6 +1,7 @@
 //! Small sources aimed at weak spots of reader, checker and prover. Each file of
 //! `testdata/verdicts` begins with `// expect: COMMAND => exit CODES`, the exit codes that are
-//! right for it.
+//! right for it. A file that may be refused also has the message, as in `exit 1 2: contains itself`.
+//! Otherwise it would pass when it no longer parses.
 
 use heardof_test_support::{REPEATABLE, not_tested};
 use std::fs;
@@ -14,22 +15,49 @@ pub fn sources(directory: &Path) -> Vec<PathBuf> {
     entries.flat_map(|path| if path.is_dir() { sources(&path) } else { vec![path] }).collect()
 }
 
+/// The exit code of a file that is refused.
+const REFUSED: i32 = 2;
+
+/// The first line of a file.
+struct Expectation<'a> {
+    line: &'a str,
+    codes: Vec<i32>,
+    refusal: Option<&'a str>,
+}
+
+impl Expectation<'_> {
+    /// `None` for a module of another file.
+    fn of(source: &str) -> Option<Expectation<'_>> {
+        let header = source.lines().next()?.strip_prefix("// expect: ")?;
+        let (line, outcome) = header.split_once(" => exit ").expect(header);
+        let (codes, refusal) = match outcome.split_once(": ") {
+            Some((codes, message)) => (codes, Some(message)),
+            None => (outcome, None),
+        };
+
+        let codes = Vec::from_iter(codes.split(' ').map(|code| code.parse().expect(header)));
+        assert_eq!(codes.contains(&REFUSED), refusal.is_some(), "only 2 has a message: {header}");
+        Some(Expectation { line, codes, refusal })
+    }
+
+    fn accepts(&self, code: Option<i32>, printed: &str) -> bool {
+        match code {
+            Some(REFUSED) => self.refusal.is_some_and(|message| printed.contains(message)),
+            _ => code.is_some_and(|code| self.codes.contains(&code)),
+        }
+    }
+}
+
 /// Runs the `least` or more files that expect `command`, and fails with those that end otherwise.
 fn assert_verdicts(command: &str, least: usize) {
     let (mut tried, mut wrong) = (0, vec![]);
     for file in sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/verdicts")) {
         let source = fs::read_to_string(&file).expect("it is text");
-        let expectation = source
-            .lines()
-            .next()
-            .and_then(|line| line.strip_prefix("// expect: ")?.strip_prefix(command));
-        // The others are modules of a file with an expectation, or belong to the other command.
-        let Some((flags, codes)) = expectation.and_then(|rest| rest.split_once(" => exit ")) else {
-            continue;
-        };
-        let mut program = Command::new(env!("CARGO_BIN_EXE_heardof"));
-        program.envs(REPEATABLE);
-        let output = program
+        let Some(expectation) = Expectation::of(&source) else { continue };
+        let Some(flags) = expectation.line.strip_prefix(command) else { continue };
+
+        let output = Command::new(env!("CARGO_BIN_EXE_heardof"))
+            .envs(REPEATABLE)
             // The comparison would hide a misreading behind the exit code 3.
             .args(crate::files::without_rustc(command))
             .arg(&file)
@@ -38,17 +66,10 @@ fn assert_verdicts(command: &str, least: usize) {
             .expect("the program starts");
         let printed =
             String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        // Exit code 2 must come from the source, not from a mistake in the command line or a
-        // missing solver.
-        let is_explained = output.status.code() != Some(2)
-            || !(printed.contains(" --help`") || printed.contains("no z3"));
-        if !is_explained || !codes.split(' ').any(|code| code.parse().ok() == output.status.code())
-        {
-            wrong.push(format!(
-                "{}: {}, expected {codes}\n{printed}",
-                file.display(),
-                output.status
-            ));
+
+        if !expectation.accepts(output.status.code(), &printed) {
+            let header = source.lines().next().unwrap_or_default();
+            wrong.push(format!("{}: {}\n{header}\n{printed}", file.display(), output.status));
         }
         tried += 1;
     }
@@ -58,6 +79,16 @@ fn assert_verdicts(command: &str, least: usize) {
         wrong.len(),
         wrong.join("\n")
     );
+}
+
+#[test]
+fn a_refusal_counts_only_with_its_message() {
+    let expectation = Expectation::of("// expect: check => exit 1 2: contains itself").unwrap();
+
+    assert!(expectation.accepts(Some(1), ""));
+    assert!(expectation.accepts(Some(2), "error: `Ctx` contains itself"));
+    assert!(!expectation.accepts(Some(2), "error: expected `;`"));
+    assert!(!expectation.accepts(Some(0), "contains itself"));
 }
 
 #[test]

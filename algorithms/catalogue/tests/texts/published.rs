@@ -240,15 +240,16 @@ fn a_byzantine_process_breaks_ibft_and_zyzzyva() {
 #[test]
 #[ignore = "slow"]
 fn what_takes_many_processes_is_refuted_by_the_prover() {
+    if let Err(error) = heardof_prove::solver::locate(&heardof_prove::solver::Choice::Z3) {
+        return not_tested(error);
+    }
+
     for (name, condition, n) in REFUTED.into_iter().chain(REFUTED_TOO) {
         let run = Command::new(env!("CARGO_BIN_EXE_heardof"))
             .envs(REPEATABLE)
             .args(["prove", name, "--only", condition, "--timeout", "600s"])
             .output();
         let run = run.unwrap_or_else(|error| panic!("{error}"));
-        if run.status.code() == Some(2) {
-            return not_tested(String::from_utf8_lossy(&run.stderr));
-        }
         let said = String::from_utf8_lossy(&run.stdout);
         assert_eq!(run.status.code(), Some(1), "{said}");
         assert!(said.contains(&format!("a counterexample with n = {n}, below")), "{said}");
