@@ -11,7 +11,7 @@ use crate::Config;
 
 impl World {
     /// Starts the member `me` of a new cluster on these hosts.
-    fn start_neighbour(&mut self, hosts: &[usize], me: usize, names: &[Option<String>]) {
+    pub(super) fn start_neighbour(&mut self, hosts: &[usize], me: usize, names: &[Option<String>]) {
         let [peers, clients] = [PEER_PORT, CLIENT_PORT]
             .map(|port| hosts.iter().map(|host| address(port, *host)).collect());
         self.crash(hosts[me], Crash::Process);

@@ -46,7 +46,7 @@ pub(super) enum Procedure {
 }
 
 pub(super) struct Runbook<'a> {
-    world: &'a mut World,
+    pub(super) world: &'a mut World,
 }
 
 impl Procedure {

@@ -21,7 +21,7 @@ const FOREIGN_ID: u32 = 1 << 30;
 
 impl Runbook<'_> {
     /// Adds a host with the name of each of these members. They know each other, and the rest.
-    pub(super) fn add_namesakes(&mut self, members: &[usize]) -> Vec<usize> {
+    pub(in crate::simulation) fn add_namesakes(&mut self, members: &[usize]) -> Vec<usize> {
         let world = &mut *self.world;
         let new: BTreeMap<usize, usize> =
             members.iter().map(|member| (*member, world.add_host(false))).collect();
