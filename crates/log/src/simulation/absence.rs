@@ -31,7 +31,7 @@ impl World {
         });
     }
 
-    fn attempt(&self, host: usize, order: &Order) -> Request<Answer> {
+    pub(super) fn attempt(&self, host: usize, order: &Order) -> Request<Answer> {
         self.wake(host);
         self.handle(host).expect("it is open").submit(Some(&order.id), order.command)
     }

@@ -1,7 +1,7 @@
 //! Restores backups: into a world of their own to see their content, and among the members of the
 //! old cluster.
 
-mod forks;
+pub(super) mod forks;
 #[cfg(test)]
 mod kills;
 mod merges;
@@ -23,6 +23,7 @@ use crate::progress::Heartbeat;
 use crate::run::restore;
 use crate::{Address, Config, Replicated, RestoreError, Restored};
 use std::convert::Infallible;
+use std::io::Read;
 use std::path::Path;
 
 /// The commands after a restore have ids from this one on.
@@ -36,7 +37,7 @@ fn ask_nobody(_: &Config, _: &[Address]) -> Vec<Heartbeat> {
 fn restore_typed<S: Replicated>(
     env: &Environment,
     config: &Config,
-    file: (&[u8], &Path),
+    file: (impl Read, &Path),
     state: S,
 ) -> Result<Restored, RestoreError> {
     let restored = with_machine(&config.clone().into(), state, |machine| {
@@ -52,7 +53,11 @@ fn alone(host: usize) -> Config {
 
 impl World {
     /// Restores a backup onto the volume of a stopped host.
-    fn restore(&mut self, host: usize, file: &[u8]) -> Result<Restored, RestoreError> {
+    pub(super) fn restore(
+        &mut self,
+        host: usize,
+        file: impl Read,
+    ) -> Result<Restored, RestoreError> {
         let (env, file) = (self.tool(&self.hosts[host].volume.clone()), (file, Path::new(BACKUP)));
         let config = alone(host);
         PROGRAM.set(Program::Repaired);
@@ -79,7 +84,7 @@ impl World {
     }
 
     /// The commands in a backup.
-    fn content_of(&mut self, file: &[u8]) -> Vec<u32> {
+    pub(super) fn content_of(&mut self, file: &[u8]) -> Vec<u32> {
         let mut other =
             World::new(self.random.number(), Shape { replicas: 1, has_disks: true, ..self.shape });
         other.oracle.borrow_mut().is_suspended = true;

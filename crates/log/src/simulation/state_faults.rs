@@ -13,7 +13,7 @@ use crate::platform::environment::lock;
 use crate::state::fault::{StateFault, StorageStep};
 
 /// Enough for a comparison of the contents and for the heartbeats that follow.
-const COMPARISON_TIME: u64 = 1200 * MS;
+pub(super) const COMPARISON_TIME: u64 = 1200 * MS;
 const PATIENCE: u64 = 20_000 * MS;
 
 fn failed_step(error: &ReplicaError) -> Option<StorageStep> {
@@ -97,7 +97,7 @@ impl World {
         });
     }
 
-    fn add_learner(&mut self) -> usize {
+    pub(super) fn add_learner(&mut self) -> usize {
         let host = self.add_host(true);
         self.hosts[host].is_learner = true;
         host
@@ -251,7 +251,7 @@ impl World {
     }
 
     /// Executes commands that change nothing, for so long or until the host stops.
-    fn probe(&mut self, host: usize, duration: u64) {
+    pub(super) fn probe(&mut self, host: usize, duration: u64) {
         let end = self.now() + duration;
         while self.now() < end && self.hosts[host].is_running() {
             let command = Command::default();
@@ -383,10 +383,5 @@ mod tests {
     fn a_majority_decides_which_store_stops() {
         reach("stores that diverge", 6, true, |world| world.deviate_alone(0));
         reach("replicas that serve nothing", 20, true, |world| world.deviate_without_majority(1));
-    }
-
-    #[test]
-    fn a_stalled_receiver_blocks_no_other() {
-        reach("stalled receivers", 1, true, World::stall_receiver);
     }
 }

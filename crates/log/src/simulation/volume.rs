@@ -29,6 +29,12 @@ impl Commits {
     pub(super) fn sync(&mut self) {
         *self = Commits { durable: self.last(), unsynced: vec![] };
     }
+
+    /// The worst that a loss of power can do.
+    #[cfg(test)]
+    pub(super) fn lose_unsynced(&mut self) {
+        self.unsynced.clear();
+    }
 }
 
 /// It dereferences to the data directory.

@@ -138,6 +138,8 @@ pub(super) struct World {
     pub(super) consent: Consent,
     /// The operator knows that all programs give the same results.
     pub(super) accepts_replays: bool,
+    /// How many bytes of entries a replica that starts keeps for subscribers; `None`: at random.
+    pub(super) kept_entries: Option<usize>,
     pub(super) is_traced: bool,
     pub(super) guest: Option<Rc<dyn Guest>>,
     /// The orderings among which the operator changes.
@@ -184,6 +186,7 @@ impl World {
             // The calls of the others must then keep an empty founder from a second cluster.
             consent: if shape.replicas == 1 { Consent::Kept } else { Consent::UntilFounded },
             accepts_replays: false,
+            kept_entries: None,
             is_traced: false,
             guest: None,
             orderings: vec![],
@@ -326,6 +329,7 @@ impl World {
         let program = Some(self.hosts[host].program.id());
         let max_request_keys = super::attempts::max_keys(host);
         let kept_entries = if self.shape.is_typed { self.random.pick(&KEPT_ENTRIES) } else { 0 };
+        let kept_entries = self.kept_entries.unwrap_or(kept_entries);
         (
             process,
             Launch {

@@ -18,7 +18,7 @@ use std::path::PathBuf;
 
 /// What a new history begins with.
 #[derive(Clone)]
-pub(super) enum Source {
+pub(in crate::simulation) enum Source {
     Backup(Vec<u8>),
     /// The directory of host 0, and copies from other members.
     Directories(Vec<Content>),
@@ -35,11 +35,11 @@ pub(super) type Kill = (u64, Crash);
 
 impl World {
     /// Gives a stopped host a copy of this content.
-    pub(super) fn mount(&mut self, host: usize, content: &Content) {
+    pub(in crate::simulation) fn mount(&mut self, host: usize, content: &Content) {
         self.hosts[host].volume = Volume::new(content.clone().into());
     }
 
-    pub(super) fn content(&self, host: usize) -> Content {
+    pub(in crate::simulation) fn content(&self, host: usize) -> Content {
         lock(&self.hosts[host].volume).clone()
     }
 
@@ -57,12 +57,12 @@ impl World {
     }
 
     /// Runs the restore or the recovery once.
-    pub(super) fn attempt_fork(&mut self, source: &Source) -> Result<(), String> {
+    pub(in crate::simulation) fn attempt_fork(&mut self, source: &Source) -> Result<(), String> {
         match source {
             #[cfg(test)]
             Source::Commands(ids) => self.import(ids).map(drop).map_err(|error| error.to_string()),
             Source::Backup(file) => {
-                self.restore(0, file).map(drop).map_err(|error| error.to_string())
+                self.restore(0, &file[..]).map(drop).map_err(|error| error.to_string())
             }
             Source::Directories(contents) => self.attempt_recovery(&contents[1..], Skip::default()),
             #[cfg(test)]
@@ -100,7 +100,7 @@ impl World {
     /// Forks a history and starts its replica. After each kill, a start must find everything as
     /// before, or the new history, or say what to do; the operator then does that. Returns how many
     /// of the kills came in time.
-    pub(super) fn fork(&mut self, source: &Source, kills: &[Kill]) -> usize {
+    pub(in crate::simulation) fn fork(&mut self, source: &Source, kills: &[Kill]) -> usize {
         let (original, advice) = match source {
             Source::Backup(_) => (&Content::default(), "and restore again"),
             #[cfg(test)]
@@ -171,7 +171,7 @@ impl World {
     }
 
     /// The position of a subscriber that has all commands of host 0, if that has a handle.
-    fn last_position(&mut self) -> Option<u64> {
+    pub(in crate::simulation) fn last_position(&mut self) -> Option<u64> {
         let read = self.handle(0)?.read_and_subscribe();
         Some(self.wait_for(0, read, RECOVERY_TIME).and_then(Result::ok).expect("host 0 reads").1)
     }

@@ -2,24 +2,20 @@
 //! without a loss of power: restore, recovery, backup, the installation of a snapshot, and the
 //! upgrade of a data directory.
 
-use super::alone;
 use super::forks::{Kill, Source};
+use crate::Location;
 use crate::batch::Batch;
-use crate::erased::BoxedMachine;
 use crate::journal::Journal;
 use crate::machine::Plain;
 use crate::operation::Action;
 use crate::platform::environment::lock;
 use crate::platform::fs::FileSystem;
 use crate::replica::{Past, Replica};
-use crate::run::restore;
-use crate::simulation::ledger::Ledger;
 use crate::simulation::operations::BACKUP;
 use crate::simulation::operator::RECOVERY_TIME;
 use crate::simulation::volume::{Content, Mount, Volume};
 use crate::simulation::world::{Crash, Shape, World, address};
 use crate::simulation::{CLIENT_PORT, PEER_PORT, TIMEOUT};
-use crate::{Location, RestoreError};
 use heardof_core::Pid;
 
 const COMMANDS: [u32; 4] = [1, 2, 3, 4];
@@ -178,49 +174,6 @@ fn a_recovery_from_several_directories_is_killed_at_every_step() {
             }
             fork_survives(world, &source, &[kill])
         });
-    }
-}
-
-/// Reads a backup, and keeps the content that a kill during each read would leave.
-struct Watched<'a> {
-    file: &'a [u8],
-    volume: Volume,
-    contents: Vec<Content>,
-}
-
-impl std::io::Read for Watched<'_> {
-    fn read(&mut self, out: &mut [u8]) -> std::io::Result<usize> {
-        self.contents.push(lock(&self.volume).clone());
-        self.file.read(out)
-    }
-}
-
-#[test]
-fn no_replica_starts_from_a_restore_that_was_killed_while_it_read_the_backup() {
-    let shape = shapes(1)[0];
-    let file = cluster(shape).back_up().1;
-    let mut world = World::new(1, shape);
-    world.suspend_oracle();
-
-    let volume = world.hosts[0].volume.clone();
-    let env = world.tool(&volume);
-    let mut watched = Watched { file: &file, volume, contents: vec![] };
-    let machine = BoxedMachine::new(Ledger::default());
-    restore(&env, &alone(0), (&mut watched, BACKUP.as_ref()), &super::ask_nobody, machine)
-        .expect("it is a backup");
-    assert!(!watched.contents.is_empty());
-
-    for content in watched.contents {
-        world.mount(0, &content);
-        world.crash(0, Crash::Power);
-        // A rejected backup does not remove the mark of the interrupted restore.
-        assert!(matches!(world.restore(0, &file[..40]), Err(RestoreError::Backup(_))));
-        world.start(0);
-        let error = world.hosts[0].error.take().expect("the start is refused").to_string();
-        assert!(error.ends_with("and restore again"), "{error}");
-
-        world.restore(0, &file).expect("the directory has only the mark");
-        world.expect_commands(0);
     }
 }
 
