@@ -188,4 +188,20 @@ heardof_core::bugs! {
     ReadWithoutMarker "read-without-marker",
     /// In the segment of an algorithm, a read relies on the reports of all members but one.
     ReadOmitsMember "read-omits-member",
+    /// A replica keeps no record of its open request for the log, and so repeats it.
+    LogRequestRepeated "log-request-repeated",
+    /// A leader takes each of its slow syncs for a pause, and drops the commands of others.
+    SlowSyncIsPause "slow-sync-is-pause",
+    /// A slow member chooses its delegate anew with each report.
+    DelegateForgotten "delegate-forgotten",
+    /// A batch stays open although a delegate has committed its commands.
+    ExecutedRelayed "executed-relayed",
+    /// A member whose route returns offers the commands of its open batches again.
+    OfferRepeated "offer-repeated",
+    /// A request that an algorithm has passed over waits for the turn of its member.
+    PassedOverWaits "passed-over-waits",
+    /// Commands take any number of relays.
+    RelaysCircle "relays-circle",
+    /// Members with a replayed state wait without end for that of a member that has lost its data.
+    EmptySourceAwaited "empty-source-awaited",
 }

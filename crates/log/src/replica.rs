@@ -482,7 +482,11 @@ impl<S: InnerMachine> Replica<S> {
         if own || foreign {
             self.leadership.count_own_slot(!foreign);
         }
-        if own && batch.origin() != self.incarnation && self.offers.are_open() {
+        if own
+            && batch.origin() != self.incarnation
+            && self.offers.are_open()
+            && !injected(Bug::ExecutedRelayed)
+        {
             let place = self.sessions.of(self.incarnation);
             self.offers.drop_executed(&self.sessions, place);
         }

@@ -124,6 +124,7 @@ use crate::config::settings::Settings;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::events::Event;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::{InnerMachine, Milestone, TurnStep};
 use crate::message::Side;
 use crate::meters::Stopwatch;
@@ -488,7 +489,8 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let passed = now.saturating_sub(self.now);
         timing.pass(passed);
         // The time-out follows the syncs, so a lastingly slow disk is no pause.
-        if passed > SILENT && passed - SILENT > timing.timeout() && replica.drop_forwarded() {
+        let explained = || if injected(Bug::SlowSyncIsPause) { 0 } else { timing.timeout() };
+        if passed > SILENT && passed - SILENT > explained() && replica.drop_forwarded() {
             timing.note_drop();
         }
 

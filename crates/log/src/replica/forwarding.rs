@@ -12,6 +12,7 @@ use super::retry::Route;
 use super::sessions::Sessions;
 use super::{Access, FORWARDED, MOST, Replica, WINDOW};
 use crate::batch::{HEADER, ORIGIN_LENGTH, Record, Records, are_commands, put_origin};
+use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use heardof_core::Pid;
 use std::collections::VecDeque;
@@ -288,7 +289,9 @@ impl<S: InnerMachine> Replica<S> {
     pub fn forward(&mut self) -> Option<(Pid, ForwardReason, u64, &[u8])> {
         while let Some(Part { incarnation, records, arrival }) = self.forwarded.to_pass_on.pop() {
             let to = match self.access() {
-                Access::Detour(_) if arrival != Arrival::Relayed => self.way_to_leader(),
+                Access::Detour(_) if arrival != Arrival::Relayed || injected(Bug::RelaysCircle) => {
+                    self.way_to_leader()
+                }
                 _ => self.proposer(),
             };
             if to == self.me {

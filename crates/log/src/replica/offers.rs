@@ -14,6 +14,7 @@ use super::seals::padding;
 use super::sessions::Sessions;
 use super::{Access, Replica};
 use crate::batch::{Batch, Record};
+use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::ordering::segment::Marker;
 use heardof_node::meter::BULK;
@@ -125,7 +126,9 @@ impl<S: InnerMachine> Replica<S> {
 
     /// The algorithm has run a whole phase here without reading the request.
     pub(crate) fn note_passed_over(&mut self) {
-        self.offers.relay.note_passed_over();
+        if !injected(Bug::PassedOverWaits) {
+            self.offers.relay.note_passed_over();
+        }
     }
 
     /// The algorithm has committed this request.

@@ -7,6 +7,7 @@
 //! when the server [abandons](Replica::abandon) the commands of a client that has given up.
 
 use super::{Advice, Replica};
+use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use heardof_core::Pid;
 use heardof_node::meter::BULK;
@@ -111,7 +112,7 @@ impl<S: InnerMachine> Replica<S> {
             self.send_again();
 
             // Own batches stay open while commands take another route.
-            if self.forwards_to() == self.me {
+            if self.forwards_to() == self.me && !injected(Bug::OfferRepeated) {
                 self.commands.skip_offered(self.offers.batches(), self.incarnation);
             }
         }
@@ -153,4 +154,35 @@ pub(super) struct CommandId {
     pub(super) session: u32,
     /// Its number there.
     pub(super) number: u32,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::Plain;
+
+    const CHANGES: u64 = 2 * LOST.1;
+
+    /// How often a follower sends a command of this length, if its route changes in each time-out.
+    fn copies(length: usize) -> u64 {
+        let mut follower = Replica::new(Pid::new(1), 3, 7, Plain::default());
+        follower.submit_as(0, &vec![0; length], false);
+
+        let is_sent = |now: &u64| {
+            follower.note_lost_route();
+            follower.retry_lost(*now, 1);
+            follower.forward().is_some()
+        };
+        (0..CHANGES).filter(is_sent).count() as u64
+    }
+
+    #[test]
+    fn a_route_that_keeps_changing_gets_few_copies_of_a_long_command() {
+        assert_eq!(copies(10), CHANGES);
+
+        // The pauses double, both after a change of the route and after a loss.
+        let doublings = u64::from(CHANGES.ilog2());
+        let long = copies(BULK);
+        assert!((doublings..=2 * doublings).contains(&long), "{long} copies");
+    }
 }

@@ -2,6 +2,8 @@
 //! so copies that queue behind an upload would fill a narrow link. For example, after three requests
 //! for slot 7 only the first answer is followed by another request.
 
+use crate::injected_bug::{Bug, injected};
+
 /// Times are nanoseconds.
 #[derive(Default)]
 pub(super) struct LogRequest {
@@ -15,7 +17,7 @@ impl LogRequest {
     /// Returns whether to send a request. An open one may wait behind transfers for `allowance`.
     pub(super) fn begin(&mut self, slot: u64, now: u64, allowance: u64) -> bool {
         let is_queued = self.open.is_some_and(|(_, since)| now - since < allowance);
-        if !is_queued {
+        if !is_queued && !injected(Bug::LogRequestRepeated) {
             self.open = Some((slot, now));
         }
         !is_queued

@@ -16,6 +16,7 @@ use super::catch_up::Time;
 use super::topology::{Facts, Topology, Urgency};
 use super::{Protocol, Server};
 use crate::batch::Batch;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::InnerMachine;
 use crate::progress::Heartbeat;
 use crate::replica::Access;
@@ -157,6 +158,14 @@ impl Timing {
     /// How much longer transfers may delay a decision.
     pub(super) fn allowance(&self) -> u64 {
         self.own.allowance.max(self.upload.patience().saturating_sub(self.timeout))
+    }
+
+    /// For how long this replica may be behind and apply nothing before it asks for the log.
+    #[inline]
+    fn max_standstill(&self, now: u64) -> u64 {
+        // The lag lengthens the rounds, and so keeps the last announcement of a delay valid.
+        let allowance = if self.peers.has_bulk(now) { self.own.allowance } else { 0 };
+        self.timeout().saturating_add(allowance).max(MIN_STANDSTILL)
     }
 
     /// How long the log may stand still before the missing slots are opened.
@@ -491,10 +500,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         // The others may go on, and their client addresses may still be open. Or they have gone on,
         // and no transfer brings the next slot.
         let standstill = self.timing.lag.duration().min(self.timing.wait.duration());
-        // The lag lengthens the rounds, and so keeps the last announcement of a delay valid.
-        let allowance = if self.timing.peers.has_bulk(now) { self.timing.own.allowance } else { 0 };
-        let expected = self.timing.timeout().saturating_add(allowance);
-        if for_majority > SILENT || standstill > expected.max(MIN_STANDSTILL) {
+        if for_majority > SILENT || standstill > self.timing.max_standstill(now) {
             self.replica.note_behind();
         }
     }
@@ -521,6 +527,7 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         let candidates = || peers.timely().filter(votes);
         // Each change of the delegate sends all open commands again.
         let kept = candidates().find(|q| self.replica.delegate() == Some(*q));
+        let kept = kept.filter(|_| !injected(Bug::DelegateForgotten));
         let delegate = kept.or(quicker).or_else(|| candidates().next());
         let delegate = delegate.filter(|_| news.pace != Pace::Timely);
         self.replica.follow_advice(topology.advice(), delegate);
@@ -535,5 +542,24 @@ impl<S: InnerMachine, F: Protocol> Server<S, F> {
         {
             self.replica.hand_over(successor);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use heardof_node::meter::BULK;
+
+    #[test]
+    fn an_announced_delay_keeps_a_member_from_catching_up_only_while_bulk_arrives() {
+        const DELAY: u64 = 20 * MIN_STANDSTILL;
+        let mut timing = Timing::new(Duration::from_millis(50), Pid::new(1), 3, 3);
+        timing.own.allowance = DELAY;
+        timing.peers.note_frame(Pid::new(0), BULK, DELAY);
+        assert!(timing.max_standstill(DELAY) > DELAY);
+
+        let later = DELAY + MAX_TRANSFER_SILENCE;
+        timing.peers.note_frame(Pid::new(0), BULK - 1, later);
+        assert_eq!(timing.max_standstill(later), MIN_STANDSTILL);
     }
 }

@@ -69,6 +69,9 @@ pub(super) struct Machine {
     /// It runs with the data of another cluster, so the oracle does not compare its slots.
     pub(super) is_foreign: Cell<bool>,
     pub(super) view: RefCell<View>,
+    /// Set to count what it sends on its connections.
+    #[cfg(test)]
+    pub(super) traffic: Cell<Option<super::traffic::Traffic>>,
     /// What its program links.
     pub(super) orderings: RefCell<Orderings>,
     pub(super) flaw: SharedFlaw,
@@ -463,6 +466,8 @@ impl<'a> Connections<'a> {
             if !bytes.is_empty() {
                 digest::note(Effect::Messages, &[end as u64], &bytes);
             }
+            #[cfg(test)]
+            self.driver.machine.traffic.update(|sent| sent.map(|sent| sent.with(&bytes)));
             let bytes = replace_line(bytes, self.driver.machine.disguise.get());
             self.driver.network.borrow_mut().send(end, bytes)
         });

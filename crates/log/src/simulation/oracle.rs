@@ -53,6 +53,8 @@ pub(super) struct View {
     pub(super) has_forgotten: bool,
     /// The members have abandoned the ordering that it prefers.
     pub(super) has_abandoned: bool,
+    #[cfg(test)]
+    pub(super) route: super::traffic::Route,
 }
 
 impl View {
@@ -89,6 +91,8 @@ impl View {
             segment: replica.segment().clone(),
             has_forgotten: replica.votes_from().is_none_or(|from| from > replica.segment().first),
             has_abandoned: replica.choice.abandonment(&replica.chain).is_some(),
+            #[cfg(test)]
+            route: super::traffic::Route::of(replica),
         }
     }
 }

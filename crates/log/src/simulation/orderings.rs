@@ -56,18 +56,6 @@ mod tests {
 
     #[test]
     #[ignore = "slow"]
-    fn commands_on_rare_routes_are_executed_once() {
-        // Beside a withdrawn command, after an absence of two days.
-        run_ordered("slots", Kind::Faults, 53, false);
-        // A long one that a paused leader has dropped.
-        run_ordered("slots", Kind::Availability, 56, false);
-        // At a member that is so slow that all others have lost it, and at a spoke.
-        run_ordered("stable_log", Kind::Availability, 1726, false);
-        run_ordered("stable_log", Kind::Availability, 1891, false);
-    }
-
-    #[test]
-    #[ignore = "slow"]
     fn random_runs_with_algorithms_lose_no_acknowledged_write() {
         let events = [
             "seals",
@@ -130,81 +118,6 @@ mod tests {
         }
     }
 
-    /// Equal round trips must make no member distant, and a full link must not seem broken. Each change
-    /// of a route would send all open commands again.
-    #[test]
-    #[ignore = "slow"]
-    fn long_and_narrow_links_change_no_route() {
-        let long = Limits { round_trip: 134 * MS, ..Limits::default() };
-        let conditions = Conditions { limits: vec![long; 3], command_bytes: 23_000 };
-        for seed in 0..4 {
-            run_under(&conditions, Random::new(seed), orderings_named("stable_log"), false);
-        }
-
-        for (ordering, seed) in [("stable_log", 35), ("slots", 10)] {
-            run_ordered(ordering, Kind::Resources, seed, false);
-        }
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_leader_with_syncs_of_two_seconds_keeps_forwarded_commands() {
-        run_ordered("slots", Kind::Resources, 692, false);
-    }
-
-    /// After each of its syncs it reads a backlog of reports, which favour other delegates in turn.
-    #[test]
-    #[ignore = "slow"]
-    fn a_slow_member_keeps_its_delegate() {
-        run_ordered("stable_log", Kind::Resources, 260, false);
-    }
-
-    /// A careless deployment has left only caches, on hosts without disks.
-    #[test]
-    #[ignore = "slow"]
-    fn a_cluster_of_caches_refuses_a_backup_and_recovers() {
-        run_ordered("stable_log", Kind::Faults, 1792, false);
-    }
-
-    /// The round trip of five members jumps to some hundred milliseconds.
-    #[test]
-    #[ignore = "slow"]
-    fn members_copy_few_commands_when_all_links_become_longer() {
-        for seed in [499, 1128, 1164] {
-            run_ordered("stable_log", Kind::Resources, seed, false);
-        }
-    }
-
-    /// Four members take the fifth as their relay for a moment, when all links have become longer.
-    #[test]
-    #[ignore = "slow"]
-    fn a_route_that_returns_offers_no_copy() {
-        run_ordered("raft", Kind::Resources, 1194, false);
-    }
-
-    /// On narrow links, a slow member offers its commands and also sends them to a delegate.
-    #[test]
-    #[ignore = "slow"]
-    fn commands_that_a_delegate_has_committed_are_not_relayed() {
-        run_ordered("failing", Kind::Resources, 946, false);
-    }
-
-    /// Five members write, and a term of Raft takes five slow syncs.
-    #[test]
-    #[ignore = "slow"]
-    fn writers_do_not_wait_for_each_others_terms() {
-        for seed in [428, 1491, 1783] {
-            run_ordered("mixed", Kind::Resources, seed, false);
-        }
-    }
-
-    /// Its requests for the log queue behind its own commands.
-    #[test]
-    #[ignore = "slow"]
-    fn a_follower_catches_up_on_a_narrow_link_with_long_commands() {
-        run_ordered("slots", Kind::Resources, 61, false);
-    }
-
     #[test]
     #[ignore = "slow"]
     fn slow_disks_and_narrow_links_are_endured() {
@@ -216,13 +129,6 @@ mod tests {
                 run_under(&conditions, Random::new(0), orderings_named(ordering), false);
             }
         }
-    }
-
-    /// The member on that link waits longer than a stall takes.
-    #[test]
-    #[ignore = "slow"]
-    fn one_narrow_link_is_no_reason_to_leave_an_algorithm() {
-        run_ordered("stable_log", Kind::Resources, 63, false);
     }
 
     fn run_available(ordering: &str, seed: u64) -> Coverage {

@@ -37,7 +37,7 @@ pub(super) struct Open {
 }
 
 impl Open {
-    fn is_answered(&self) -> bool {
+    pub(super) fn is_answered(&self) -> bool {
         if self.outcome.borrow().is_none()
             && let Poll::Ready(outcome) = poll(&mut *self.answer.borrow_mut())
         {
@@ -48,7 +48,7 @@ impl Open {
 }
 
 impl World {
-    fn impose(&mut self, limits: &[Limits]) {
+    pub(super) fn impose(&mut self, limits: &[Limits]) {
         self.trace(format_args!("{limits:?}"));
         self.network.borrow_mut().limits = limits.to_vec();
         for (host, limits) in self.hosts.iter().zip(limits) {
@@ -272,34 +272,6 @@ mod tests {
         world.write_at_all(4);
         let leader = world.hosts[0].view().leader;
         (world, leader)
-    }
-
-    /// Two members miss a leader that has just become distant, and each takes the other as its relay.
-    #[test]
-    #[ignore = "slow"]
-    fn no_command_goes_round_in_a_circle_of_relays() {
-        run_limited(1960, vec![], false);
-    }
-
-    /// Two members that miss a majority change each other's outlook with every report.
-    #[test]
-    #[ignore = "slow"]
-    fn members_do_not_answer_each_others_reports_without_a_pause() {
-        run_limited(1072, vec![], false);
-    }
-
-    /// A member misses a decision, just after a narrow link has announced a long delay.
-    #[test]
-    #[ignore = "slow"]
-    fn an_old_announcement_keeps_no_member_from_catching_up() {
-        run_limited(221, vec![], false);
-    }
-
-    /// On narrow links the route of long commands changes several times a second.
-    #[test]
-    #[ignore = "slow"]
-    fn a_route_that_keeps_changing_gets_few_copies() {
-        run_limited(988, vec![], false);
     }
 
     #[test]

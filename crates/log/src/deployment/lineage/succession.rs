@@ -10,6 +10,7 @@
 //! takeover of a term counts, so a hand-over that is still under way precedes the renewal or is void.
 
 use super::Lineage;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::programs::{ProgramReport, ProgramSurvey, Rank};
 use crate::program_id::ProgramId;
 use heardof_node::lineage::is_majority;
@@ -118,7 +119,8 @@ impl Succession {
             |it: &ProgramReport| it.rank >= Rank::Exact || it.rank == Rank::Predecessor && has_heir;
         // A member that has lost its data has the initial state, but may wait for a copy itself.
         let is_empty = |it: &ProgramReport| it.details.is_some() && it.term == 0 && it.base() == 0;
-        let mut sources = peers.clone().filter(|it| is_patient || !is_empty(it));
+        let awaits_empty = is_patient || injected(Bug::EmptySourceAwaited);
+        let mut sources = peers.clone().filter(|it| awaits_empty || !is_empty(it));
         let has_source = sources.any(|it| gives(it) && it.base() >= own.base());
         let is_outdated = waited < REPORT_TIMEOUT && peers.clone().any(|it| it.term < own.term);
         let is_better = |it: &ProgramReport| {

@@ -117,6 +117,19 @@ fn a_distant_member_is_passed_over_and_hands_over() {
     assert!(!all[2].take_hand_over(lasting));
 }
 
+/// A neighbour with long turns deducts them from its measurements, so its majority seems near.
+#[test]
+fn equal_round_trips_make_no_member_distant_beside_one_with_long_turns() {
+    for (uncertainty, is_distant) in [(0, true), (400, false)] {
+        let mut member = cluster(3, &[], None).remove(1);
+        let contact = Contact { link: Link::Works, round_trip: 400, uncertainty, is_slow: false };
+        let (contacts, leader, wait) = (&[contact; 3], None, Urgency::None);
+        member.review(&Facts { now: 100, contacts, leader, applied: 9, wait, is_congested: false });
+
+        assert_eq!(member.is_distant(u64::MAX), is_distant);
+    }
+}
+
 #[test]
 fn a_leader_that_answers_is_deposed_only_if_most_are_stalled() {
     let one = |who| if who == 1 { Urgency::Stalled } else { Urgency::None };

@@ -29,13 +29,6 @@ fn each_alarm_rings_once_under_faults() {
     }
 }
 
-/// All members get a new program at once, and one loses its data before any state is stored.
-#[test]
-#[ignore = "slow"]
-fn an_empty_member_does_not_hold_up_a_replay_with_consent() {
-    run_timers(806, false);
-}
-
 #[test]
 fn an_idle_cluster_takes_one_prompt_step_and_rests_again() {
     for (seed, replicas, delay) in [(0, 1, 30), (1, 3, 30), (2, 3, 1500), (3, 3, 0)] {
