@@ -1,15 +1,9 @@
-//! The tests of the example programs.
+//! The tests that use the libraries as a user's crate does, and start no example program.
 
 mod archive;
-mod book;
-mod counter;
+#[allow(dead_code, reason = "`programs.rs` uses the client")]
 mod http;
-mod inventory;
-mod kv;
-mod service;
 mod sql;
-mod sqlite;
-mod starter;
 #[path = "../../crates/cli/template/tests/verify.rs"]
 mod starter_verify;
 

@@ -7,7 +7,7 @@ use heardof_linear::{Object, Operation, broken};
 use heardof_log::admin::{Access, Admin};
 use heardof_log::testing::Kit;
 use heardof_net::reserve_addresses;
-use heardof_test_support::{poll_for, wait_for, wait_until};
+use heardof_test_support::{poll_for, setting, wait_for, wait_until};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
@@ -38,11 +38,6 @@ fn the_database_passes_the_test_kit() {
         .seeds(0..1)
         .run()
         .unwrap();
-}
-
-pub fn setting(name: &str, default: usize) -> usize {
-    std::env::var(name)
-        .map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{name} is a number")))
 }
 
 /// Three servers. The fourth set of addresses is for one that replaces the first, at its HTTP

@@ -75,7 +75,7 @@ pub(crate) fn run(root: &Path) -> Fallible<Vec<Measured>> {
         UNMEASURED.map(|name| format!("--config=profile.release.package.'{name}'.opt-level=0"));
     let built = crate::manifest::cargo(root)
         .args(["build", "--release", "-p", "heardof-node", "--example", "engine"])
-        .args(["-p", "heardof-log", "--example", "counted"])
+        .args(["-p", "heardof-log", "--example", "counted", "--features", "examples"])
         .args(unoptimised)
         .status()
         .map_err(|e| format!("cargo build: {e}"))?;

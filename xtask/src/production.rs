@@ -97,6 +97,7 @@ fn build(root: &Path, target: &Path, flag: &str) -> Fallible<()> {
         "-p",
         "heardof-store",
         "--bins",
+        "--features=heardof-log/examples",
         "--examples",
     ]);
     finish(

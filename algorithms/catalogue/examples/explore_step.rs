@@ -1,7 +1,7 @@
 //! Measures a step of `heardof explore` at round 20 and at round 200, with seven processes, as the
 //! page's call sees it.
 //!
-//! `cargo run --release -p heardof-catalogue --example explore_step -- raft tendermint`. Each
+//! `cargo run --release -p heardof-catalogue -F examples --example explore_step -- raft tendermint`. Each
 //! earlier round loses one message. The exit code is 1 if a step at round 200 takes more than twice
 //! as long.
 

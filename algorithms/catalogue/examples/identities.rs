@@ -1,5 +1,5 @@
 //! Checks that the record of each algorithm that is read covers the same file, compiled:
-//! `cargo run --example identities [PATH..]`. The default is the catalogue and all test data.
+//! `cargo run -F heardof-catalogue/examples --example identities [PATH..]`. The default is the catalogue and all test data.
 //!
 //! The files become the modules of one crate in `target/identities`. A file that rustc rejects is
 //! tried in a `#[pure] mod`, and is then left out.

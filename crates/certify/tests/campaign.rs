@@ -1,5 +1,5 @@
 //! Corruptions of real certificates: a slice of what
-//! `cargo run --release -p heardof-certify --example corruptions` does at length.
+//! `cargo run --release -p heardof-certify -F examples --example corruptions` does at length.
 //!
 //! The certificates in `proofs/` are some of those that `heardof prove --all --certificates`
 //! writes.

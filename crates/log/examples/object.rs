@@ -1,7 +1,7 @@
 //! Compares a proved object with the same state in plain Rust. One replica without a disk executes
 //! the commands, so that neither the network nor a sync hides the difference.
 //!
-//! `cargo run --release -p heardof-log --example object`
+//! `cargo run --release -p heardof-log -F examples --example object`
 
 #![expect(unreachable_pub, reason = "`#[pure]` writes public items")]
 

@@ -1,7 +1,7 @@
 //! Three replicas on loopback, and clients in the process of the leader: requests of 12 bytes, 300
 //! in a slot. Prints how many a second are executed by all.
 //!
-//! `cargo run --profile production -p heardof-log --example workload`
+//! `cargo run --profile production -p heardof-log -F examples --example workload`
 
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;

@@ -1,7 +1,7 @@
 //! What the engine costs: nodes in one thread, frames passed by hand, no sockets.
 //!
 //! ```console
-//! cargo run --release -p heardof-node --example engine -- last_voting 3 1000 100000
+//! cargo run --release -p heardof-node -F examples --example engine -- last_voting 3 1000 100000
 //! ```
 //!
 //! The algorithm (`last_voting`, `slot_voting` or `one_third_rule`), how many processes, how many

@@ -1,5 +1,5 @@
 //! Solves every SMT-LIB file of a folder and compares with the answers that the files claim:
-//! `cargo run --release -p heardof-prove --example conformance -- FOLDER [cvc5]`.
+//! `cargo run --release -p heardof-prove -F examples --example conformance -- FOLDER [cvc5]`.
 
 use heardof_prove::smtlib::Status;
 use heardof_prove::solve::{Hypotheses, Settings, Solved, Verdict, solve};

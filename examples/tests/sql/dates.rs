@@ -1,7 +1,7 @@
 //! The replaced date functions, against those of plain SQLite.
 
 use super::{apply, open, run};
-use crate::sqlite::setting;
+use heardof_test_support::setting;
 use rusqlite::{Connection, StatementStatus};
 
 const CLOCKS: [&str; 8] = [

@@ -5,11 +5,10 @@ use super::{
     Database, Scripts, apply, bytes, commit, contents, dump, generate, install, open, run,
 };
 use crate::http::{PATIENCE, Servers};
-use crate::sqlite::setting;
 use heardof_log::sqlite::{Rejection, Tables};
 use heardof_log::testing::Kit;
 use heardof_log::{Config, DiskState, Log, OnDisk, RequestId};
-use heardof_test_support::wait_for;
+use heardof_test_support::{setting, wait_for};
 use rusqlite::{Connection, Error};
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Command, Stdio};

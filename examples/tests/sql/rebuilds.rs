@@ -4,8 +4,8 @@
 //! `SQL_MIGRATIONS=10000` makes a campaign of the slow test.
 
 use super::{apply, apply_replayed, commit, open, run};
-use crate::sqlite::setting;
 use heardof_log::testing::Random;
+use heardof_test_support::setting;
 use rusqlite::Connection;
 
 const TABLES: u64 = 4;

@@ -5,10 +5,9 @@
 
 use super::random::seeds;
 use super::{Database, apply_seeded, bytes, commit, contents, generate, open, run};
-use crate::sqlite::setting;
 use heardof_log::DiskState;
 use heardof_log::testing::Kit;
-use heardof_test_support::by_tier;
+use heardof_test_support::{by_tier, setting};
 
 /// Returns the number of accepted commands.
 fn compare(seed: u64, commands: usize) -> usize {

@@ -88,7 +88,9 @@ impl Canary {
             Canary::Log(Bug::ReadOmitsMember) => "stable_log",
             Canary::Log(bug) if OF_DEPLOYMENTS.contains(&bug) => DEPLOYMENTS,
             Canary::Log(bug) if OF_SEGMENTS.contains(&bug) => "mixed",
-            Canary::Log(_) | Canary::Node(node::Bug::StallsIgnored | node::Bug::DeadLinkKept) => "slots",
+            Canary::Log(_) | Canary::Node(node::Bug::StallsIgnored | node::Bug::DeadLinkKept) => {
+                "slots"
+            }
             Canary::Node(_) => "stable_log",
         }
     }

@@ -226,7 +226,10 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
             hunt_difference(first, most, "diagrams change a result", compare)
         }
         Injected::Check(
-            PhaseNumberIgnored | PhaseConstantRenamed | PhaseGapsIgnored | PhasePeriodIgnored
+            PhaseNumberIgnored
+            | PhaseConstantRenamed
+            | PhaseGapsIgnored
+            | PhasePeriodIgnored
             | RotatesNamedProcesses,
         ) => {
             let compare = |seed| phases::compare(&phases::source(seed)).err();

@@ -14,7 +14,7 @@ pub mod twins;
 mod wait;
 
 pub use sample::Sample;
-pub use tier::by_tier;
+pub use tier::{by_tier, setting};
 pub use wait::{deliberate_delay, poll_for, wait_for, wait_until};
 
 use std::fmt::Display;

@@ -8,3 +8,13 @@
 pub fn by_tier<T>(sample: T, deep: T) -> T {
     if std::env::var_os("HEARDOF_DEEP").is_some() { deep } else { sample }
 }
+
+/// The number in the environment variable `name`, with which a contributor lengthens a test.
+///
+/// # Panics
+/// If the variable is set to something else.
+#[must_use]
+pub fn setting(name: &str, default: usize) -> usize {
+    std::env::var(name)
+        .map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{name} is a number")))
+}

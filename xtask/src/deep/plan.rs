@@ -22,8 +22,9 @@ const WORKSPACE: &str = ".";
 const TOOLS: (&str, &str) = (WORKSPACE, "--bin heardof-campaign");
 const LOG: (&str, &str) = (CANARIES, "--bin log-canaries");
 const RUNTIME: (&str, &str) = (CANARIES, "--bin runtime-canaries");
-const FRAMES: (&str, &str) = (WORKSPACE, "-p heardof-node --example hostile");
-const CERTIFICATES: (&str, &str) = (WORKSPACE, "-p heardof-certify --example corruptions");
+const FRAMES: (&str, &str) = (WORKSPACE, "-p heardof-node -F examples --example hostile");
+const CERTIFICATES: (&str, &str) =
+    (WORKSPACE, "-p heardof-certify -F examples --example corruptions");
 
 /// Name, program, arguments, and the number of seeds in a batch. In the arguments, `FIRST` stands
 /// for the first seed of a batch, and `COUNT` for that number.
@@ -218,7 +219,9 @@ fn users(cargo: &Cargo) -> Works {
         ("installed".into(), Work::Test(cargo.command("run --quiet -p xtask -- installed"))),
         (
             "identities".into(),
-            Work::Test(cargo.command("run --quiet --profile slow --example identities")),
+            Work::Test(cargo.command(
+                "run --quiet --profile slow -F heardof-catalogue/examples --example identities",
+            )),
         ),
     ]
 }

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! heardof prove --all --certificates proofs
-//! cargo run --release -p heardof-certify --example corruptions -- --count 1000 --seed 1 proofs
+//! cargo run --release -p heardof-certify -F examples --example corruptions -- --count 1000 --seed 1 proofs
 //! ```
 //!
 //! A corruption changes one thing in one line: an atom or a word of an assumption; the clause or a

@@ -88,7 +88,7 @@ impl Drop for Where {
     fn drop(&mut self) {
         if std::thread::panicking() {
             let Where(name, Plan { frames, seed, park, .. }, at) = self;
-            let command = "cargo run --release -p heardof-node --example hostile --";
+            let command = "cargo run --release -p heardof-node -F examples --example hostile --";
             eprintln!(
                 "{name}, park {park}, at frame {at}: {command} --frames {} --seed {seed}",
                 4 * *frames

@@ -1,8 +1,8 @@
 //! A node under attack: millions of mutated frames, and what they cost.
 //!
 //! ```console
-//! cargo run --release -p heardof-node --example hostile -- --frames 10000000 --seed 1
-//! cargo run --release -p heardof-node --example hostile -- --kinds --frames 1000000        # each kind of attack by itself
+//! cargo run --release -p heardof-node -F examples --example hostile -- --frames 10000000 --seed 1
+//! cargo run --release -p heardof-node -F examples --example hostile -- --kinds --frames 1000000        # each kind of attack by itself
 //! ```
 //!
 //! Frames of live clusters of LastVoting (n = 3) and OneThirdRule (n = 4) are recorded, mutated,

@@ -2,7 +2,7 @@
 //! symbols and hypotheses in many orders.
 //!
 //! ```text
-//! cargo run --release -p heardof-prove --example seeds -- --seeds 20 --shuffles 20 --limit 300s one_third_rule
+//! cargo run --release -p heardof-prove -F examples --example seeds -- --seeds 20 --shuffles 20 --limit 300s one_third_rule
 //! ```
 //!
 //! The first run of each condition is the one that ships: seed 0, the order of the text. What it

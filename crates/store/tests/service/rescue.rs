@@ -1,6 +1,8 @@
 //! What an operator sees when replicas fail, and the way back when most disks are gone.
 
-use crate::cluster::{Cluster, STORE, answer, folder, members, metric, spawned, takes_part};
+use crate::cluster::{
+    Cluster, STORE, answer, fails, folder, members, metric, spawned, succeeds, takes_part,
+};
 use heardof_test_support::wait_until;
 use std::process::Command;
 
@@ -56,18 +58,21 @@ fn one_disk_of_three_is_enough_to_go_on() {
     );
 
     let recover = |cluster: &Cluster, name: &str| {
-        cluster
-            .command(2, STORE)
-            .arg("--recover")
-            .arg(folder.join(name))
-            .output()
-            .expect("it starts")
-            .status
-            .code()
+        let mut command = cluster.command(2, STORE);
+        command.arg("--recover").arg(folder.join(name));
+        command
     };
-    assert_eq!(recover(&cluster, "2"), Some(2), "it is running");
+    let is_refused = |cluster: &Cluster, name: &str, why: &str| {
+        let message = fails(&mut recover(cluster, name));
+        assert!(message.contains(why), "{message}");
+    };
+
+    is_refused(&cluster, "2", "another process is already running");
     (0..3).for_each(|id| cluster.kill(id));
-    assert_eq!(["none", "0", "2"].map(|name| recover(&cluster, name)), [Some(2), Some(2), Some(0)]);
+    is_refused(&cluster, "none", "a log to recover, found none");
+    is_refused(&cluster, "0", "a log of another replica");
+    succeeds(&mut recover(&cluster, "2"));
+
     cluster.replicas[2] = cluster.replica(2);
     assert_eq!(answer(client_addresses[2], "INCR count"), ":51");
     for id in 0..2 {

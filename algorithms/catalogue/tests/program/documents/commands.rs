@@ -26,7 +26,7 @@ const SKIPPED: [(&str, &str); 12] = [
     ),
     ("cargo test", "`.ci/run` calls it"),
     (
-        "cargo run --profile production -p heardof-log --example workload",
+        "cargo run --profile production -p heardof-log -F examples --example workload",
         "it measures, and its build takes minutes",
     ),
     (

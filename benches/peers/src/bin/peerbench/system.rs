@@ -139,10 +139,10 @@ pub fn build(systems: &[System]) -> Result<()> {
     for system in systems {
         let (directory, target) = match system.program() {
             Program::Example { package, name } => {
-                (project(), ["--package", package, "--example", name])
+                (project(), vec!["--package", package, "--example", name, "--features", "examples"])
             }
             Program::Own { name, features } => {
-                (own().into(), ["--bin", name, "--features", features])
+                (own().into(), vec!["--bin", name, "--features", features])
             }
         };
         let mut cargo = Command::new(env!("CARGO"));

@@ -1,0 +1,17 @@
+//! The tests that start the example programs:
+//! `cargo test -p heardof-examples -F programs --test programs -- --include-ignored`.
+
+mod book;
+mod counter;
+mod http;
+mod inventory;
+mod kv;
+mod service;
+mod sqlite;
+mod starter;
+
+// The modules of the SQLite service refer to each other from the root of their crate.
+#[path = "../sqlite/src/database.rs"]
+mod database;
+#[path = "../sqlite/src/tables.rs"]
+mod tables;
