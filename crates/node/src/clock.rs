@@ -91,7 +91,7 @@ impl RoundClock {
 
     /// Starts a round at `now`. `by_deadline`: the previous round ended at its deadline. The
     /// time-out does not shrink below `patience` times the configured one.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn enter(&mut self, timing: &Timing, now: u64, by_deadline: bool, patience: u64) {
         let base = timing.round_timeout.saturating_mul(patience.clamp(1, MAX_BACK_OFF));
         if injected(Bug::TimeoutFixed) {
@@ -107,7 +107,7 @@ impl RoundClock {
     }
 
     /// Starts a round with the same time-out. A skipped round says nothing about the network.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn start(&mut self, now: u64, by_deadline: bool) {
         self.hurried = self.hurried << 1 | u64::from(by_deadline);
         self.deadline = now.saturating_add(self.timeout);

@@ -54,7 +54,7 @@ impl Coordinators {
         }
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn is_any_down(&self) -> bool {
         !self.down.is_empty()
     }

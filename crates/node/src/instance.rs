@@ -258,7 +258,7 @@ impl<P: Process> Instance<P> {
     /// Whether it is helping, and no process is known to be beyond the first round of this phase.
     /// Once one is, the instance takes part until the phase ends, because it may be the
     /// coordinator.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn has_none_to_help(&self) -> bool {
         let called_to =
             || self.extra.as_ref().filter(|_| self.has_liars()).map_or(0, |extra| extra.called_to);
@@ -359,13 +359,13 @@ impl<P: Process> Instance<P> {
     }
 
     /// The common case of [`due`](Self::due): a live instance waits for messages.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn waits(&self, now: u64) -> Option<u64> {
         matches!(self.life, Life::Running(Awaits::Messages) | Life::Decided(Awaits::Messages))
             .then(|| self.round_due(now))
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn round_due(&self, now: u64) -> u64 {
         if self.has_pacemaker() { self.pacemaker_due(now) } else { self.clock.next(now) }
     }

@@ -499,7 +499,7 @@ impl<P: Process> Node<P> {
     }
 
     /// Passes a section to `instance`, which may be one of several that the section covers.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn section(
         &mut self,
         now: u64,
@@ -577,7 +577,7 @@ impl<P: Process> Node<P> {
 
     /// Applies an event to the instance at `place`, which may have been freed. Then sets its timer,
     /// and calls `finish` if it has just finished.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn event(
         &mut self,
         now: u64,
@@ -675,7 +675,7 @@ impl<P: Process> Node<P> {
 }
 
 /// Sets the timer of an instance after an event. Returns whether the instance is live.
-#[inline(always)]
+#[cfg_attr(not(debug_assertions), inline(always))]
 fn set_timer<P: Process>(instance: &Instance<P>, now: u64, place: u32, wheel: &mut Wheel) -> bool {
     let waits = instance.waits(now);
     let due = waits.unwrap_or_else(|| instance.due(now));

@@ -471,7 +471,7 @@ impl SendQueues {
 
     /// Separates the queued messages from all later ones. Returns false if none is due. Call it
     /// only when no frame is staged.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn stage(&mut self) -> bool {
         if self.filling.is_empty() || !self.urgent {
             return false;

@@ -323,7 +323,7 @@ impl Shared {
     }
 
     /// Whether the node uses signals. Every feature that needs them also allows large messages.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn is_extended(&self) -> bool {
         self.incoming.is_some()
     }

@@ -143,7 +143,7 @@ impl Log {
         self.put_kind(kind, instance, round, &[packed]);
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn put_kind(&mut self, kind: u8, instance: u64, round: Option<u64>, parts: &[&[u8]]) {
         if self.batch.is_empty() {
             self.batch.extend(BATCH);

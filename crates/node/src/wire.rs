@@ -451,7 +451,7 @@ fn content(
     Ok(Frame { header, sections, greeting: &[] })
 }
 
-#[inline(always)]
+#[cfg_attr(not(debug_assertions), inline(always))]
 fn section<'a>(rest: &mut &'a [u8]) -> Result<Section<'a>, WireError> {
     let Some((header, body)) = rest.split_first_chunk::<SECTION_HEADER>() else {
         return Err(WireError::Section { missing: SECTION_HEADER - rest.len() });

@@ -15,20 +15,20 @@ use heardof_core::process::{Faults, Process, Rounds};
 impl<P: Process> Instance<P> {
     /// Whether a received message may be forged or altered. For a compiled benign algorithm this is
     /// a constant.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn distrusts(&self) -> bool {
         self.faulty > 0 && !matches!(P::faults(self.ctx.parameters()), Faults::Benign)
     }
 
     /// Whether processes may lie. With value faults all are correct, and `faulty` does not bound
     /// how many are silent.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn has_liars(&self) -> bool {
         self.faulty > 0 && matches!(P::faults(self.ctx.parameters()), Faults::Byzantine { .. })
     }
 
     /// Whether the pacemaker ends its rounds, and not its clock.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn has_pacemaker(&self) -> bool {
         self.has_liars() && !injected(Bug::LiarSetsPace)
     }

@@ -144,7 +144,7 @@ impl<P: Process> Enter<'_, P> {
         Ok(())
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn hear_oneself<M>(&mut self, message: M, mailbox: &mut Mailbox<M>, pool: &mut Pool<M>) {
         pool.lend(mailbox);
         mailbox.deliver(self.ctx.id(), message);
@@ -246,7 +246,7 @@ fn ask_others(
 impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
     type Output = Result<Asked, TooLarge>;
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn visit<R: Round<P>>(
         mut self,
         mailbox: &mut Mailbox<R::Message>,
@@ -343,7 +343,7 @@ pub(crate) struct Hear<'a, P: Process> {
 impl<P: Process> PooledVisitor<P> for Hear<'_, P> {
     type Output = Heard;
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn visit<R: Round<P>>(
         self,
         mailbox: &mut Mailbox<R::Message>,
@@ -404,7 +404,7 @@ pub(crate) struct Leave<'a, P: Process> {
 impl<P: Process> PooledVisitor<P> for Leave<'_, P> {
     type Output = bool;
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn visit<R: Round<P>>(
         self,
         mailbox: &mut Mailbox<R::Message>,

@@ -65,7 +65,7 @@ pub(super) enum Awaits {
 
 impl Life {
     /// `None` if it runs no more rounds.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn awaits(self) -> Option<Awaits> {
         match self {
             Life::Running(event) | Life::Decided(event) | Life::Helping(event) => Some(event),
@@ -73,7 +73,7 @@ impl Life {
         }
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn wait_for(&mut self, next: Awaits) {
         if let Life::Running(event) | Life::Decided(event) | Life::Helping(event) = self {
             *event = next;
@@ -81,12 +81,12 @@ impl Life {
     }
 
     /// Whether it has sent the messages of its round, and has not left that round.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn is_in_round(self) -> bool {
         matches!(self.awaits(), Some(Awaits::Messages | Awaits::Turn))
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn status(self) -> Status {
         match self {
             Life::Running(_) | Life::Decided(_) => Status::Running,

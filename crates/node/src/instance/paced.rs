@@ -409,7 +409,7 @@ impl<P: Process> Instance<P> {
     }
 
     /// Acts on a new offer.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn review_offer(&mut self, turn: &mut Turn<'_, P>) {
         if self.rests() {
             self.wake(turn);

@@ -37,7 +37,7 @@ impl<P: Process> Instance<P> {
     }
 
     /// Whether `round` is in a short phase: its coordinator is down, and a later one is not.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn is_short(&self, shared: &mut Shared, round: u64) -> bool {
         shared.coordinators.is_any_down()
             && self.gives_way(shared, round as usize / P::Rounds::len())
@@ -66,7 +66,7 @@ impl<P: Process> Instance<P> {
     }
 
     /// Sets the timers of a round that the clock has just entered.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn time_round(&mut self, turn: &mut Turn<'_, P>) {
         if self.has_pacemaker() {
             self.start_pacemaker(turn);

@@ -15,7 +15,7 @@ use heardof_core::process::{Process, Rounds};
 impl<P: Process> Instance<P> {
     /// Handles a section for this instance. Returns false if at most a mailbox changed, so that the
     /// timer and the status are as before.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn section(
         &mut self,
         turn: &mut Turn<'_, P>,
@@ -102,7 +102,7 @@ impl<P: Process> Instance<P> {
     }
 
     /// Handles a message of the current round. Returns false if at most the mailbox changed.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn message(&mut self, turn: &mut Turn<'_, P>, from: Pid, mut payload: &[u8]) -> bool {
         let noted = self.extra.is_some() || self.distrusts();
         if noted {

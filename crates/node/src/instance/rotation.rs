@@ -53,7 +53,7 @@ impl<P: Process> PooledVisitor<P> for HearNobody<'_, P> {
 
 impl<P: Process> Instance<P> {
     /// The round in which the rotation lets this instance begin.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn first_round(&self, shared: &Shared) -> u64 {
         if shared.coordinators.rotates {
             self.id % shared.config.n as u64 * P::Rounds::len() as u64

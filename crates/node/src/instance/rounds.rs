@@ -30,7 +30,7 @@ use heardof_core::trace::End;
 impl<P: Process> Instance<P> {
     /// Executes rounds as long as they may be left, at most [`ROUNDS_PER_EVENT`]. `asked` is the
     /// result of `ready` for the current round.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn run(&mut self, turn: &mut Turn<'_, P>, mut asked: Option<Asked>) {
         for k in 0..ROUNDS_PER_EVENT {
             let Some(says) = asked else { return };
@@ -66,7 +66,7 @@ impl<P: Process> Instance<P> {
     }
 
     /// Why the round may be left now.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn why_leave(&mut self, turn: &mut Turn<'_, P>, asked: Asked) -> Option<Why> {
         if self.has_none_to_help() {
             return None;
@@ -120,7 +120,7 @@ impl<P: Process> Instance<P> {
         }
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn why_stop_waiting(&self, turn: &Turn<'_, P>, expired: bool) -> Option<Why> {
         if expired && !injected(Bug::DeadlineIgnored) {
             return Some(Why::Deadline);
@@ -157,7 +157,7 @@ impl<P: Process> Instance<P> {
     }
 
     /// Calls `update`. `None`: the instance has stopped.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn update(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<()> {
         let has_left = if self.distrusts() && may_drop_messages(turn.shared) {
             self.leave_distrusting(turn, why)
@@ -211,7 +211,7 @@ impl<P: Process> Instance<P> {
     }
 
     /// Between two rounds: the state is made durable before anything is sent that depends on it.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn next(&mut self, turn: &mut Turn<'_, P>, by_deadline: bool) -> Option<Asked> {
         if !turn.shared.config.park {
             if turn.shared.config.votes != 0 && self.votes(turn.shared.config.votes) {
@@ -242,7 +242,7 @@ impl<P: Process> Instance<P> {
         self.round > 0 && !self.state.settled() && (self.k == 0 || rounds >> last & 1 == 1)
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn resume<const PACED: bool>(
         &mut self,
         turn: &mut Turn<'_, P>,
@@ -286,7 +286,7 @@ impl<P: Process> Instance<P> {
         self.enter::<PACED>(turn, by_deadline)
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn enter<const PACED: bool>(
         &mut self,
         turn: &mut Turn<'_, P>,
@@ -401,7 +401,7 @@ impl<P: Process> Instance<P> {
     }
 
     /// Updates the context (phase, coordinator, coin, request) for each round after the first.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn advance_context(&mut self, turn: &mut Turn<'_, P>) {
         if self.round == 0 {
             return;

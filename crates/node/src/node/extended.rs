@@ -574,7 +574,7 @@ impl<P: Process> Node<P> {
         }
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn note_participant(&mut self, from: Pid) {
         self.admission.iter_mut().for_each(|admission| admission.heard[from.index()] = true);
         self.guard.iter_mut().for_each(|guard| guard.heard_in_round(from));

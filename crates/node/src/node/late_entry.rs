@@ -36,7 +36,7 @@ impl<P: Process> Node<P> {
     }
 
     /// Passes an instance that has just started what has arrived before.
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn deliver_unjoined(&mut self, instance: InstanceId, app: &mut dyn App<P>) {
         if self.shared.early.unjoined.is_some() {
             self.deliver_stored(instance, app);
