@@ -60,6 +60,8 @@ pub(super) trait Handle {
     fn is_ready(&self) -> bool;
     #[cfg(test)]
     fn close(&self) -> Pending<()>;
+    #[cfg(test)]
+    fn metrics(&self) -> crate::Metrics;
     /// What the read has seen, the position of the subscription, and the subscription.
     fn read_and_subscribe(&self) -> Later<(Answer, u64, Feed)>;
 }
@@ -135,6 +137,11 @@ impl<S: HasLedger> Handle for Log<S> {
     #[cfg(test)]
     fn close(&self) -> Pending<()> {
         Log::close(self)
+    }
+
+    #[cfg(test)]
+    fn metrics(&self) -> crate::Metrics {
+        Log::metrics(self)
     }
 
     fn submit(&self, id: Option<&RequestId>, command: Command) -> Request<Answer> {
