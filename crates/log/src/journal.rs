@@ -46,7 +46,7 @@ const STANDING: u64 = u64::MAX - 2;
 const ROUNDS: u64 = STANDING;
 /// How many slots a replica may lead beyond what it has applied, before something must be written
 /// again.
-const AHEAD: u64 = 4 * WINDOW;
+pub(crate) const AHEAD: u64 = 4 * WINDOW;
 /// How many bytes may wait for a vote to be written with.
 const MUCH: usize = 1 << 20;
 
