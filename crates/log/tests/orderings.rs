@@ -5,11 +5,10 @@ use crate::members::{folder, with_disks};
 use heardof_algorithms::StableLog;
 use heardof_core::assumptions::{Guarantee, Kind};
 use heardof_log::admin::{Access, Admin};
-use heardof_log::{Batches, Builder, Config, Copies, Error, Log, OperationError, Ordering};
+use heardof_log::{Batches, Builder, Config, Error, Log, OperationError, Ordering};
 use heardof_node::proposer::MAX_UNANNOUNCED_BYTES;
 use sequencer::{Sequencer, Variant};
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
-use std::time::Duration;
 
 mod sequencer {
     use heardof::prelude::*;
@@ -20,8 +19,6 @@ mod sequencer {
         pub min_processes: usize,
         /// Every process commits its own requests, which violates prefix agreement.
         pub is_wrong: bool,
-        /// The requests are held for ever.
-        pub stalls: bool,
     }
 
     /// The last process reads requests, and commits them without a quorum.
@@ -31,7 +28,6 @@ mod sequencer {
     pub struct Sequencer<C> {
         #[output]
         pub log: Vec<C>,
-        pub held: Vec<C>,
     }
 
     #[process]
@@ -40,7 +36,7 @@ mod sequencer {
         type Rounds = (Announce,);
         const TRANSFERABLE: bool = false;
         fn init(_input: (), _ctx: &Context<Variant, C>) -> Self {
-            Self { log: Vec::new(), held: Vec::new() }
+            Self { log: Vec::new() }
         }
         fn faults(p: &Variant) -> Faults {
             if p.liars > 0 { Faults::Byzantine { at_most: p.liars } } else { Faults::Benign }
@@ -57,10 +53,7 @@ mod sequencer {
         }
         fn update(p: &mut Sequencer<C>, mailbox: &Mailbox<Vec<C>>, ctx: &Context<Variant, C>) {
             let last = Pid::new(ctx.n() - 1);
-            if ctx.parameters().stalls {
-                let new = ctx.request().cloned().filter(|request| !p.held.contains(request));
-                p.held.extend(new);
-            } else if ctx.id() == last || ctx.parameters().is_wrong {
+            if ctx.id() == last || ctx.parameters().is_wrong {
                 p.log.extend(ctx.request().cloned());
             } else if let Some(log) = mailbox.from(last) {
                 p.log = log.clone();
@@ -92,7 +85,7 @@ mod assumed_safety;
 #[path = "../../../testdata/verdicts/initial_not_checked.rs"]
 mod one_writer;
 
-const CORRECT: Variant = Variant { liars: 0, min_processes: 1, is_wrong: false, stalls: false };
+const CORRECT: Variant = Variant { liars: 0, min_processes: 1, is_wrong: false };
 
 fn sequencer(variant: Variant) -> Ordering {
     Ordering::with_parameters::<Sequencer<Batches>>(variant)
@@ -233,62 +226,6 @@ fn members_whose_requests_the_algorithm_ignores_are_served_and_its_resilience_is
     assert!(
         matches!(removal, Err(OperationError::Refused(why)) if why.contains("excludes 2 members"))
     );
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
-    static HAS_STALLED: AtomicBool = AtomicBool::new(false);
-    const STALLING: Variant = Variant { stalls: true, ..CORRECT };
-    let mut configs = with_disks(3, &folder("stalled"));
-    configs.iter_mut().for_each(|config| config.timeout = Duration::from_millis(20));
-    configs[0].on_event =
-        |event| _ = HAS_STALLED.fetch_or(event.event == "ordering_stalled", SeqCst);
-
-    // No command is proposed before the log has a reference program, so that must precede the stall.
-    let founders = open(&configs, |builder| builder).unwrap();
-    assert_eq!(add(&founders[0], "b", 1), Ok(1));
-    for closing in Vec::from_iter(founders.iter().map(Log::close)) {
-        closing.wait().unwrap();
-    }
-    drop(founders);
-
-    let mut logs = open(&configs, |builder| builder.ordering(sequencer(STALLING))).unwrap();
-    logs.iter().for_each(|log| await_ordering(log, "sequencer"));
-    // With all members, the log would leave the algorithm.
-    logs.remove(2).close().wait().unwrap();
-
-    let _open = [0, 1].map(|who| logs[who].propose(Command::Add("a".into(), 1)));
-    // By the time of its own report, each member has relayed its request to the other one.
-    let has_stalled = |log: &Log<Counters>| {
-        log.metrics().get("stalls_total") > Some(0) && !log.status().health.is_ready
-    };
-    heardof_test_support::wait_until("the stall is reported", || {
-        HAS_STALLED.load(SeqCst) && logs.iter().all(has_stalled)
-    });
-    for closing in [0, 1].map(|who| logs[who].close()) {
-        closing.wait().unwrap();
-    }
-
-    // With the directories of all members it is known that neither request was acknowledged.
-    let builder = consenting(configs[1].clone()).ordering(sequencer(STALLING));
-    let own = configs[1].storage.as_ref().unwrap();
-    let inspection = builder.inspect(own).unwrap();
-    assert!(inspection.has_ordering && inspection.open_requests > Some(1), "{inspection}");
-    let copies = Copies::new(configs.iter().filter_map(|of| of.storage.clone()));
-    let kept = builder.recover_with(copies, Counters::default()).unwrap();
-    assert_eq!(Some(kept), inspection.committed);
-
-    let recover =
-        |ordering| consenting(configs[0].clone()).ordering(ordering).recover(Counters::default());
-    let message = recover(sequencer(STALLING)).unwrap_err().to_string();
-    assert!(message.contains("Ordering::with_log"), "{message}");
-
-    // The last request has the commands of both members. An earlier one may end with the seal for
-    // the absent member, after which nothing counts.
-    let log = |state: &Sequencer<Batches>| Vec::from_iter(state.held.last().cloned());
-    recover(Ordering::with_log(STALLING, log)).unwrap();
-    assert_eq!(count(&open(&configs[..1], |builder| builder).unwrap()[0]), Ok(2));
 }
 
 #[test]

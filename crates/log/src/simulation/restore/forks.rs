@@ -64,13 +64,22 @@ impl World {
             Source::Backup(file) => {
                 self.restore(0, &file[..]).map(drop).map_err(|error| error.to_string())
             }
-            Source::Directories(contents) => self.attempt_recovery(&contents[1..], Skip::default()),
+            Source::Directories(contents) => {
+                self.attempt_recovery(&contents[1..], Skip::default()).map(drop)
+            }
             #[cfg(test)]
-            Source::Skipping(contents, skip) => self.attempt_recovery(&contents[1..], skip.clone()),
+            Source::Skipping(contents, skip) => {
+                self.attempt_recovery(&contents[1..], skip.clone()).map(drop)
+            }
         }
     }
 
-    fn attempt_recovery(&mut self, copies: &[Content], skip: Skip) -> Result<(), String> {
+    /// Recovers the directory of host 0 once. Returns how many slots that has kept.
+    pub(in crate::simulation) fn attempt_recovery(
+        &mut self,
+        copies: &[Content],
+        skip: Skip,
+    ) -> Result<u64, String> {
         let volumes: Vec<(Volume, PathBuf)> = (1..)
             .zip(copies)
             .map(|(k, content)| (Volume::new(content.clone().into()), format!("copy-{k}").into()))
@@ -94,7 +103,7 @@ impl World {
         let result = recover_directory(&launch.admission, &launch.settings, &sources, machine);
         process.kill();
         assert!(volumes.iter().all(|(volume, _)| !lock(volume).has_died), "a copy is changed");
-        result.map(drop).map_err(|error| error.to_string())
+        result.map_err(|error| error.to_string())
     }
 
     /// Forks a history and starts its replica. After each kill, a start must find everything as
