@@ -6,7 +6,7 @@
 
 pub mod driver;
 #[allow(unreachable_pub, reason = "an algorithm, as users write one")]
-mod probe;
+pub mod probe;
 mod rustc;
 
 pub use rustc::{Compiler, CompilerError};

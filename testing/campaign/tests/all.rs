@@ -6,6 +6,7 @@ mod features;
 mod observed;
 mod ordinary;
 mod phases;
+mod probe;
 mod ranks;
 mod reductions;
 mod reference;
