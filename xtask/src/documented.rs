@@ -26,21 +26,17 @@ heardof = { path = "$HEARDOF/crates/heardof", features = ["cli"] }
 heardof-algorithms = { path = "$HEARDOF/algorithms" }
 heardof-log = { path = "$HEARDOF/crates/log", features = ["sqlite", "testing"] }
 heardof-runtime = { path = "$HEARDOF/crates/runtime" }
+heardof-service = { path = "$HEARDOF/crates/service" }
 rusqlite = { version = "0.44", default-features = false, features = ["backup", "bundled", "cache", "functions", "hooks", "trace"] }
 serde = { version = "1.0", features = ["derive"] }
 signal-hook = { version = "0.3", default-features = false }
 "#;
 
 /// The crates in `examples` that use the libraries.
-const EXAMPLES: [&str; 5] = ["counter", "inventory", "kv", "sqlite", "token"];
+const EXAMPLES: [&str; 6] = ["counter", "inventory", "jobs", "kv", "sqlite", "token"];
 
-/// The upgrade steps of the changelog that a program needs in order to compile: a file, a text in
-/// it, and what a user puts before that text.
-const UPGRADE_STEPS: [(&str, &str, &str); 1] = [(
-    "examples/inventory/src/state.rs",
-    "pub struct TooFew;",
-    "#[derive(Serialize, Deserialize)]",
-)];
+/// The crates that `heardof new` creates, without and with `--service`.
+const TEMPLATES: [&str; 2] = ["crates/cli/template", "crates/cli/template/service"];
 
 /// Returns a finding for each crate that does not compile. Cargo prints why.
 pub(crate) fn run(root: &Path) -> Fallible<Vec<String>> {
@@ -48,11 +44,6 @@ pub(crate) fn run(root: &Path) -> Fallible<Vec<String>> {
     let _lock = lock(&directory, "documented")?;
     let sources = directory.join("sources");
     extract(root, LAST_RELEASE, &sources)?;
-
-    for (file, text, addition) in UPGRADE_STEPS {
-        let path = sources.join(file);
-        write(&path, fs::read_to_string(&path)?.replace(text, &format!("{addition} {text}")))?;
-    }
 
     let mut findings = vec![];
     for (name, manifest) in crates(&sources)? {
@@ -83,10 +74,10 @@ fn crates(sources: &Path) -> Fallible<Vec<(String, String)>> {
         }
     }
 
-    let mut crates = vec![
-        ("testing/book".to_string(), BOOK_MANIFEST.to_string()),
-        ("crates/cli/template".to_string(), read("crates/cli/template/Cargo.toml.in")?),
-    ];
+    let mut crates = vec![("testing/book".to_string(), BOOK_MANIFEST.to_string())];
+    for folder in TEMPLATES {
+        crates.push((folder.to_string(), read(&format!("{folder}/Cargo.toml.in"))?));
+    }
     for name in EXAMPLES {
         let manifest = read(&format!("examples/{name}/Cargo.toml"))?;
         crates.push((format!("examples/{name}"), manifest.replace("../..", CHECKOUT)));

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// A rolling upgrade must work from this release, and its documented programs must keep working.
-pub(crate) const LAST_RELEASE: Release = Release { name: "0.1.7", commit: "74fcab55" };
+pub(crate) const LAST_RELEASE: Release = Release { name: "0.2.0", commit: "42038c73" };
 
 /// A version that users may run.
 #[derive(Clone, Copy, Debug)]

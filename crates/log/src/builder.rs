@@ -127,9 +127,9 @@ impl Builder {
     /// Makes the cluster write only what this earlier release can read, so that all replicas can
     /// return to it until [`Log::finalize_formats`].
     ///
-    /// Release 0.1.7 has the formats of this one, and needs no hold. This release cannot write the
-    /// formats before those. With such a hold, a data directory whose formats are not final is
-    /// refused and stays unchanged. Any other replica starts, and warns with the event
+    /// Releases 0.1.7 and 0.2.0 have the protocol of this one, and need no hold. This release cannot
+    /// write the formats before those. With such a hold, a data directory whose formats are not final
+    /// is refused and stays unchanged. Any other replica starts, and warns with the event
     /// `hold_ignored`.
     pub fn hold_formats(mut self, release: Release) -> Builder {
         // No finalisation could end a hold of the current formats, so none is stored.

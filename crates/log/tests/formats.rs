@@ -55,6 +55,7 @@ fn a_directory_without_old_data_ignores_a_hold() {
         (Some(Release::V0_1_6), &["hold_ignored", "formats_final"][..]),
         (Some(Release::V0_1_3), &["hold_ignored"]),
         (Some(Release::V0_1_7), &[]),
+        (Some(Release::V0_2_0), &[]),
         (None, &[]),
     ] {
         let (logs, events) = open(&configs, hold);

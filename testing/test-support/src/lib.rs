@@ -74,9 +74,8 @@ pub fn require(tool: Tool) -> Option<&'static str> {
     found
 }
 
-/// Returns a program of an earlier release, such as `heardof-store-0.1.1`, from the directory
-/// that `HEARDOF_EARLIER` names. If the variable is not set, calls [`not_tested`] and returns
-/// `None`.
+/// Returns a program of the last release, such as `heardof-store`, from the directory that
+/// `HEARDOF_EARLIER` names. If the variable is not set, calls [`not_tested`] and returns `None`.
 ///
 /// # Panics
 /// If the directory does not contain the program. In CI, also if the variable is not set.

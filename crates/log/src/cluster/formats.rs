@@ -33,15 +33,18 @@ pub enum Release {
     V0_1_6,
     /// Release 0.1.7.
     V0_1_7,
+    /// Release 0.2.0.
+    V0_2_0,
 }
 
 /// Each release with its version and its protocol, the oldest first.
-const RELEASES: [(Release, &str, u32); 5] = [
+const RELEASES: [(Release, &str, u32); 6] = [
     (Release::V0_1_3, "0.1.3", 4),
     (Release::V0_1_4, "0.1.4", 5),
     (Release::V0_1_5, "0.1.5", 6),
     (Release::V0_1_6, "0.1.6", 7),
     (Release::V0_1_7, "0.1.7", 8),
+    (Release::V0_2_0, "0.2.0", 8),
 ];
 
 const _: () = assert!(
@@ -289,8 +292,9 @@ mod tests {
         assert_eq!("0.1.5".parse(), Ok(Release::V0_1_5));
         assert_eq!("0.1.6".parse(), Ok(Release::V0_1_6));
         assert_eq!("0.1.7".parse(), Ok(Release::V0_1_7));
+        assert_eq!("0.2.0".parse(), Ok(Release::V0_2_0));
 
         let unknown = "0.1.2".parse::<Release>().unwrap_err();
-        assert!(unknown.to_string().ends_with(": 0.1.3, 0.1.4, 0.1.5, 0.1.6, 0.1.7"));
+        assert!(unknown.to_string().ends_with(": 0.1.3, 0.1.4, 0.1.5, 0.1.6, 0.1.7, 0.2.0"));
     }
 }
