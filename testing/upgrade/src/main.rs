@@ -1,8 +1,8 @@
 //! One replica of a typed log, for the rolling-upgrade test. `xtask earlier` also compiles this
 //! file against the last release, so it may use only the API that both releases have.
 //!
-//! `typed-replica ID PEERS CLIENTS DIRECTORY` opens the log, prints `ready`, and then executes the
-//! lines of its standard input:
+//! `typed-replica ID PEERS CLIENTS DIRECTORY [PROGRAM_NAME]` opens the log, prints `ready`, and then
+//! executes the lines of its standard input:
 //!
 //! | line | effect |
 //! |---|---|
@@ -10,7 +10,7 @@
 //! | `state` | prints `applied COMMAND` for each command in the state, and then `end` |
 //! | `close`, or the end of the input | closes the log and exits |
 
-use heardof_log::{Config, Entry, Error, Log, State};
+use heardof_log::{Builder, Config, Entry, Error, Log, State};
 use serde::{Deserialize, Serialize};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
@@ -72,14 +72,15 @@ impl State for History {
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [id, peers, clients, directory] = &arguments[..] else {
-        return Err("usage: typed-replica ID PEERS CLIENTS DIRECTORY".into());
+    let [id, peers, clients, directory, name @ ..] = &arguments[..] else {
+        return Err("usage: typed-replica ID PEERS CLIENTS DIRECTORY [PROGRAM_NAME]".into());
     };
     let mut config = Config::parse(id.parse()?, peers, clients)?;
     config.storage = Some(directory.into());
     // No comparison during the test may stop a replica, whatever the releases of the others.
     config.compare_every = Duration::from_millis(200);
-    let log = Log::<History>::open(config).wait()?;
+    let builder = name.iter().fold(Builder::new(config), Builder::program);
+    let log = builder.open(History::default()).wait()?;
     let mut watch = log.watch();
     let mut status = watch.now();
     while !status.health.is_ready {

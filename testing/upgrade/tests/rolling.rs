@@ -29,13 +29,16 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 #[ignore = "slow"]
 fn a_rolling_upgrade_of_a_typed_log_and_the_way_back_keep_every_acknowledged_command() {
     let Some(earlier) = earlier_program("typed-replica") else { return };
-    let mut cluster = Cluster::under_load("typed", &earlier, None);
+    let mut cluster = Cluster::under_load("typed", &earlier, Settings::default());
 
     // A restarted replica writes a snapshot. So the current release finds one in this data
     // directory, and only journals in the others.
     cluster.replace(1, &earlier);
     cluster.wait_for_snapshot(1);
-    switch_and_return(&mut cluster, &earlier, Path::new(env!("CARGO_BIN_EXE_typed-replica")));
+
+    // Each executable is another program, which takes over only a state that was stored.
+    let current = Path::new(env!("CARGO_BIN_EXE_typed-replica"));
+    switch_and_return(&mut cluster, &earlier, current, Stop::Close);
 }
 
 #[test]
@@ -43,7 +46,11 @@ fn a_rolling_upgrade_of_a_typed_log_and_the_way_back_keep_every_acknowledged_com
 fn the_way_back_from_an_upgrade_is_also_open_to_a_new_typed_log() {
     let Some(earlier) = earlier_program("typed-replica") else { return };
     let current = Path::new(env!("CARGO_BIN_EXE_typed-replica"));
-    switch_and_return(&mut Cluster::under_load("created", current, None), current, &earlier);
+
+    // Under one name, each release replays the journals of the other one after a crash.
+    let settings = Settings { program_name: Some("history"), ..Settings::default() };
+    let mut cluster = Cluster::under_load("created", current, settings);
+    switch_and_return(&mut cluster, current, &earlier, Stop::Crash);
 }
 
 #[test]
@@ -51,7 +58,8 @@ fn the_way_back_from_an_upgrade_is_also_open_to_a_new_typed_log() {
 fn a_rolling_upgrade_of_a_runtime_and_the_way_back_keep_every_acknowledged_command() {
     let Some(earlier) = earlier_program("runtime-replica") else { return };
     let current = Path::new(env!("CARGO_BIN_EXE_runtime-replica"));
-    switch_and_return(&mut Cluster::under_load("runtime", &earlier, None), &earlier, current);
+    let mut cluster = Cluster::under_load("runtime", &earlier, Settings::default());
+    switch_and_return(&mut cluster, &earlier, current, Stop::Crash);
 }
 
 #[test]
@@ -69,7 +77,8 @@ fn a_rolling_upgrade_and_the_way_back_stay_ordered_by_stable_log() {
 fn upgrade_on_disk(ordering: Option<&'static str>) {
     let Some(earlier) = earlier_program("disk-replica") else { return };
     let current = Path::new(env!("CARGO_BIN_EXE_disk-replica"));
-    let mut cluster = Cluster::under_load(ordering.unwrap_or("slots"), &earlier, ordering);
+    let settings = Settings { ordering, ..Settings::default() };
+    let mut cluster = Cluster::under_load(ordering.unwrap_or("slots"), &earlier, settings);
     cluster.retry_everywhere();
 
     // The first step can be undone. Afterwards no replica has the beginning of the log.
@@ -86,39 +95,41 @@ fn upgrade_on_disk(ordering: Option<&'static str>) {
         cluster.replace(upgraded, current);
         cluster.retry_everywhere();
     }
-    crash_and_check(&mut cluster, current);
+    restart_and_check(&mut cluster, Stop::Crash, current);
     cluster.retry_everywhere();
 
     // The last release reads the snapshots of this one.
     (0..REPLICAS).for_each(|id| _ = cluster.ask(id, "snapshot", "written"));
     cluster.load_all();
-    switch_and_return(&mut cluster, current, &earlier);
+    switch_and_return(&mut cluster, current, &earlier, Stop::Crash);
     cluster.retry_everywhere();
 }
 
 /// Replaces the program `first` by `second` and back: one member at a time, and then all members
-/// at once after a crash.
-fn switch_and_return(cluster: &mut Cluster, first: &Path, second: &Path) {
+/// at once after this `stop`.
+fn switch_and_return(cluster: &mut Cluster, first: &Path, second: &Path, stop: Stop) {
     for program in [second, first] {
         (0..REPLICAS).for_each(|id| cluster.replace(id, program));
-        crash_and_check(cluster, program);
+        restart_and_check(cluster, Stop::Crash, program);
         cluster.load_all();
     }
 
     for program in [second, first] {
-        crash_and_check(cluster, program);
+        restart_and_check(cluster, stop, program);
         cluster.load_all();
     }
 }
 
-/// All replicas crash under load, and restart from their data directories.
-fn crash_and_check(cluster: &mut Cluster, program: &Path) {
-    cluster
-        .replicas
-        .iter_mut()
-        .for_each(|replica| replica.process.kill().expect("the replica runs"));
+/// All replicas stop under load, and restart from their data directories.
+fn restart_and_check(cluster: &mut Cluster, stop: Stop, program: &Path) {
     for id in 0..REPLICAS {
-        cluster.wait_for_exit(id);
+        match stop {
+            Stop::Crash => cluster.replicas[id].process.kill().expect("the replica runs"),
+            Stop::Close => cluster.send(id, "close"),
+        }
+    }
+    for id in 0..REPLICAS {
+        assert_eq!(cluster.wait_for_exit(id), stop == Stop::Close, "the exit of replica {id}");
     }
     cluster.start_all(program);
 
@@ -135,12 +146,27 @@ fn crash_and_check(cluster: &mut Cluster, program: &Path) {
         let lost = cluster.acknowledged.iter().find(|command| !applied.contains(command));
         assert_eq!(lost, None, "replica {id} lost an acknowledged command");
     }
-    // A command that was in flight during the crash may be decided between two reads.
+    // A command that was in flight at the stop may be decided between two reads.
     let common = states.iter().map(Vec::len).min().expect("there are replicas");
     assert!(
         states.iter().all(|state| state[..common] == states[0][..common]),
         "the replicas applied the commands in different orders"
     );
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stop {
+    Crash,
+    Close,
+}
+
+/// The optional arguments of the replicas.
+#[derive(Clone, Copy, Default)]
+struct Settings {
+    /// The algorithm that orders the commands instead of the slots.
+    ordering: Option<&'static str>,
+    /// What identifies the program instead of the hash of its executable.
+    program_name: Option<&'static str>,
 }
 
 struct Replica {
@@ -162,8 +188,7 @@ struct Cluster {
     directory: PathBuf,
     /// The addresses for peers, followed by those for clients.
     addresses: Vec<SocketAddr>,
-    /// The algorithm that orders the commands instead of the slots.
-    ordering: Option<&'static str>,
+    settings: Settings,
     replicas: Vec<Replica>,
     clients: u32,
     proposed: BTreeSet<String>,
@@ -174,14 +199,14 @@ struct Cluster {
 
 impl Cluster {
     /// A new cluster of this program, whose members all acknowledge commands.
-    fn under_load(name: &str, program: &Path, ordering: Option<&'static str>) -> Cluster {
+    fn under_load(name: &str, program: &Path, settings: Settings) -> Cluster {
         let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("upgrade-of-{name}"));
         // It exists only if the test ran before.
         let _ = std::fs::remove_dir_all(&directory);
         let mut cluster = Cluster {
             directory,
             addresses: reserve_addresses(2 * REPLICAS).expect("there are free ports").leak(),
-            ordering,
+            settings,
             ..Cluster::default()
         };
 
@@ -201,7 +226,8 @@ impl Cluster {
             .env("HEARDOF_NEW_CLUSTER", "1")
             .args([id.to_string(), list(peers), list(clients)])
             .arg(self.directory.join(id.to_string()))
-            .args(self.ordering);
+            .args(self.settings.ordering)
+            .args(self.settings.program_name);
         let mut process = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -255,12 +281,12 @@ impl Cluster {
                 assert_eq!(self.submit_once(id, client), first, "client {client} at replica {id}");
             }
         }
-        assert!(self.has_its_ordering(), "the log has left {:?}", self.ordering);
+        assert!(self.has_its_ordering(), "the log has left {:?}", self.settings.ordering);
     }
 
     /// Whether every replica reports the algorithm that the cluster was started with, if any.
     fn has_its_ordering(&mut self) -> bool {
-        let Some(ordering) = self.ordering else { return true };
+        let Some(ordering) = self.settings.ordering else { return true };
         (0..REPLICAS)
             .all(|id| self.ask(id, "ordering", "ordering") == format!("ordering {ordering}"))
     }

@@ -101,7 +101,7 @@ impl Cluster {
             Some(folder) => command.arg("--storage").arg(folder.join(id.to_string())),
             None => command.arg("--in-memory"),
         };
-        // Unlike the option, the variable is ignored by earlier releases and by other commands.
+        // Unlike the option, the variable is ignored by other commands.
         command.env("HEARDOF_NEW_CLUSTER", "1");
         command
     }

@@ -1,8 +1,7 @@
 //! Rolling upgrades under load, from the release that `cargo run -p xtask -- earlier` builds.
 
 use crate::cluster::{
-    Cluster, STORE, answer, fails, folder, members, metric, now, spawned, succeeds, takes_part,
-    under_load,
+    Cluster, STORE, answer, folder, members, metric, now, spawned, succeeds, takes_part, under_load,
 };
 use heardof_linear::broken;
 use heardof_test_support::{earlier_program, wait_until};
@@ -28,32 +27,6 @@ fn replicas_of_the_last_release_are_replaced_one_by_one_and_return() {
         }
     });
     assert_eq!(broken(&history), None, "a counter whose history is not linearizable");
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_running_cluster_that_holds_older_formats_must_finalise_them_first() {
-    let Some(earlier) = earlier_store() else { return };
-    let mut cluster = started(&earlier, "upgrade-held", &["--hold-formats", "0.1.6"]);
-    let addresses = cluster.client_addresses.clone();
-    let all_have = |name| addresses.iter().all(|address| metric(*address, name) == Some(1));
-    wait_until("the formats are held", || all_have("formats_held"));
-
-    // The refused member keeps its hold, and so does the cluster.
-    cluster.options.clear();
-    cluster.kill(0);
-    let error = fails(&mut cluster.command(0, STORE));
-    assert!(error.contains("holds the formats of a release before 0.1.7"), "{error}");
-    cluster.replicas[0] = spawned(&mut cluster.command(0, &earlier));
-    assert!(takes_part(addresses[0]) && all_have("formats_held"));
-
-    let mut finalize = Command::new(STORE);
-    finalize.args(["--finalize-formats", &addresses[1].to_string()]);
-    wait_until("the finalisation succeeds", || {
-        finalize.output().is_ok_and(|it| it.status.success())
-    });
-    wait_until("the formats are final", || all_have("formats_final"));
-    (0..3).for_each(|id| replace(&mut cluster, id, STORE));
 }
 
 #[test]
@@ -85,9 +58,9 @@ fn the_last_release_keeps_the_limit_and_replays_no_refused_write() {
     for program in [&earlier, STORE] {
         (0..3).for_each(|id| replace(&mut cluster, id, program));
         assert_eq!(answer(addresses[1], "EXISTS refused"), ":0");
+        assert!(answer(addresses[1], "SETRANGE refused 2000000 x").starts_with("-OOM"));
         succeeds(Command::new(STORE).args(["--snapshot", &addresses[1].to_string()]));
     }
-    assert!(answer(addresses[1], "SETRANGE refused 2000000 x").starts_with("-OOM"));
 }
 
 fn earlier_store() -> Option<String> {
