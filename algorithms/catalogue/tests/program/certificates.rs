@@ -201,6 +201,21 @@ fn certificates_of_0_1_7_prove_an_object_on_replicated() {
 
 #[test]
 #[ignore = "slow"]
+fn certificates_of_0_2_0_prove_the_claims_of_an_object_and_a_rank() {
+    if !has_solver() {
+        return;
+    }
+
+    let sample = Sample::unpack("0.2.0", "certificates");
+    for (name, count) in [("cloakroom", 7), ("countdown", 3)] {
+        let (code, printed) = run(&sample, &format!("certify {name} {name}.rs --complete"), "");
+        let expected = format!(" {count} accepted, 0 rejected");
+        assert!(code == Some(0) && printed.contains(&expected), "{name}: {printed}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn certificates_of_partly_covered_algorithms_stay_valid() {
     if !has_solver() {
         return;

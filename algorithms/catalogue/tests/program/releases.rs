@@ -71,14 +71,24 @@ fn inferred_invariants_of_0_1_6_still_prove_their_algorithm() {
 
 #[test]
 fn a_loop_of_0_1_6_fails_until_its_algorithm_is_repaired() {
-    let sample = Sample::unpack("0.1.6", "loop");
-    let (code, printed) = run(&sample, "replay loop.scenario corridor.rs", "");
+    assert_fails_until_repaired(&Sample::unpack("0.1.6", "loop"), "loop.scenario", "corridor.rs");
+}
+
+#[test]
+fn a_loop_of_0_2_0_with_growing_numbers_fails_until_its_algorithm_is_repaired() {
+    assert_fails_until_repaired(&Sample::unpack("0.2.0", "loop"), "grows.scenario", "auction.rs");
+}
+
+/// A constant in the `file` of the algorithm switches its defect on.
+fn assert_fails_until_repaired(sample: &Sample, scenario: &str, file: &str) {
+    let files = format!("{scenario} {file}");
+    let (code, printed) = run(sample, &format!("replay {files}"), "");
     assert_eq!(code, Some(1), "{printed}");
 
-    let source = fs::read_to_string(sample.join("corridor.rs")).expect("it is in the archive");
+    let source = fs::read_to_string(sample.join(file)).expect("it is in the archive");
     let repaired = source.replace("bool = true", "bool = false");
-    fs::write(sample.join("corridor.rs"), repaired).expect("it is writable");
-    assert_replays(&sample, "loop.scenario corridor.rs", "passes");
+    fs::write(sample.join(file), repaired).expect("it is writable");
+    assert_replays(sample, &files, "passes");
 }
 
 /// `stale.jsonl` and `p1-forgets.log` are copies with one wrong line.
@@ -86,16 +96,24 @@ fn a_loop_of_0_1_6_fails_until_its_algorithm_is_repaired() {
 #[ignore = "slow"]
 fn a_history_and_logs_for_judge_of_0_1_7_keep_their_verdicts() {
     let sample = Sample::unpack("0.1.7", "judged");
-    for (files, expected_code, expected) in [
-        ("map calls.jsonl", 0, r#""answered":354"#),
-        ("map stale.jsonl", 1, r#""stale.jsonl:503""#),
-        ("relay.rs p0.log p1.log p2.log", 0, "[776,755,768]"),
-        ("relay.rs p0.log p1-forgets.log p2.log", 1, r#""p1-forgets.log:401""#),
-    ] {
-        let (code, printed) = run(&sample, &format!("judge --json {files}"), "");
-        let is_found = String::from_iter(printed.split_whitespace()).contains(expected);
-        assert!(code == Some(expected_code) && is_found, "{files}: {printed}");
-    }
+    assert_judged(&sample, "map calls.jsonl", 0, r#""answered":354"#);
+    assert_judged(&sample, "map stale.jsonl", 1, r#""stale.jsonl:503""#);
+    assert_judged(&sample, "relay.rs p0.log p1.log p2.log", 0, "[776,755,768]");
+    assert_judged(&sample, "relay.rs p0.log p1-forgets.log p2.log", 1, r#""p1-forgets.log:401""#);
+}
+
+/// `shifted.jsonl` is a copy in which one `log_time` is a millisecond earlier.
+#[test]
+fn a_history_of_0_2_0_with_the_times_of_the_log_keeps_its_verdict() {
+    let sample = Sample::unpack("0.2.0", "judged");
+    assert_judged(&sample, "locks.rs calls.jsonl", 0, r#""answered":8"#);
+    assert_judged(&sample, "locks.rs shifted.jsonl", 1, r#""shifted.jsonl:10""#);
+}
+
+fn assert_judged(sample: &Sample, files: &str, expected_code: i32, expected: &str) {
+    let (code, printed) = run(sample, &format!("judge --json {files}"), "");
+    let is_found = String::from_iter(printed.split_whitespace()).contains(expected);
+    assert!(code == Some(expected_code) && is_found, "{files}: {printed}");
 }
 
 fn assert_replays(sample: &Sample, files: &str, expected: &str) {

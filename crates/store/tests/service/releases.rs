@@ -82,7 +82,7 @@ fn directories_and_a_backup_of_0_1_7_reopen_and_ignore_a_hold() {
     cluster.wait_for_event(0, "hold_ignored");
     cluster.kill(0);
 
-    reopen_and_restore_0_1_7(&mut cluster, &sample);
+    reopen_and_restore_with_replies(&mut cluster, &sample);
 }
 
 #[test]
@@ -97,7 +97,18 @@ fn a_hold_that_0_1_7_stored_ends_at_a_start_without_the_option() {
     assert!(error.contains("cannot hold the formats of 0.1.6"), "{error}");
     assert!(sample.files("a") == before, "a refusal changes no file");
 
-    reopen_and_restore_0_1_7(&mut cluster, &sample);
+    reopen_and_restore_with_replies(&mut cluster, &sample);
+}
+
+/// The limit on the data was set twice. `a` has only a journal, `b` a snapshot between the two
+/// settings, and `c` one after both. The keys `*:after` and the leases had ten minutes left, which
+/// neither the downtime nor the age of the backup may use up.
+#[test]
+#[ignore = "slow"]
+fn directories_and_a_backup_of_0_2_0_keep_their_limit_and_their_leases() {
+    let sample = Sample::unpack("0.2.0", "store");
+    assert_undecided(&sample, ["a", "b", "c"], [2, 4, 2]);
+    reopen_and_restore_with_replies(&mut Cluster::new(3), &sample);
 }
 
 /// Each directory has so many votes for commands whose decision it has not stored.
@@ -138,7 +149,7 @@ fn restart_together(
 }
 
 /// The members were killed under load. `replies.txt` stands for all that they had acknowledged.
-fn reopen_and_restore_0_1_7(cluster: &mut Cluster, sample: &Path) {
+fn reopen_and_restore_with_replies(cluster: &mut Cluster, sample: &Path) {
     let member = |cluster: &Cluster, id| founder(cluster, id, &[0, 1, 2], sample);
     restart_together(cluster, member, 63, |addresses, _| {
         for &address in addresses {
