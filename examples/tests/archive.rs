@@ -1,11 +1,13 @@
-//! Logs, runtimes and proof records that releases 0.1.1 to 0.1.7 stored. These types wrote the
+//! Logs, runtimes and proof records that releases 0.1.1 to 0.2.0 stored. These types wrote the
 //! data: if they no longer compile, repair the library and not the test.
 //!
 //! Each test first reads every member alone, so that no peer can make up for what it misreads.
 
+mod answers;
 mod books;
 mod cellar;
 mod clerks;
+mod cloakroom;
 mod cluster;
 mod deeds;
 mod depot;
@@ -19,6 +21,7 @@ mod notebook;
 mod notice;
 mod objects;
 mod orders;
+mod proved;
 mod runtimes;
 mod till;
 mod turnstile;

@@ -1,7 +1,8 @@
-//! Logs and a runtime of release 0.1.7, each with three members. All but `closed` were killed under
-//! load. The file `acknowledged` has a line `CLIENT NUMBER ANSWER` for each answer.
+//! Logs and a runtime of the releases 0.1.7 and 0.2.0, each with three members. All but `closed`,
+//! `idle` and `disputed` were killed under load.
 
-use super::cluster::{self, Cluster, close_all, expect_final_formats};
+use super::answers::{Answered, answered, assert_answers, is_load};
+use super::cluster::{self, Cluster, MAJORITIES, close_all, expect_final_formats, fresh};
 use super::turnstile::{Op, Turnstile};
 use super::{Events, copy, runtimes, wait, wait_all};
 use crate::database::Rusqlite;
@@ -10,18 +11,13 @@ use heardof_algorithms::Replicated;
 use heardof_log::sqlite::{Rejection, Tables};
 use heardof_log::{Answers, Copies, Entry, Log, RequestId, State};
 use heardof_runtime::{Event, Runtime};
-use heardof_test_support::Sample;
+use heardof_test_support::{Sample, wait_until};
 use rusqlite::Connection;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-/// The answer to each client and number.
-type Answered = BTreeMap<(String, u64), String>;
-
-const MAJORITIES: [&[usize]; 4] = [&[0, 1, 2], &[0, 1], &[0, 2], &[1, 2]];
 const FIFTY_YEARS: Duration = Duration::from_hours(50 * 365 * 24);
 
 /// The program `second` has replaced `first`, both with the price 1. Only `stopped.state` has the
@@ -29,60 +25,56 @@ const FIFTY_YEARS: Duration = Duration::from_hours(50 * 365 * 24);
 #[test]
 #[ignore = "slow"]
 fn a_closed_log_of_0_1_7_keeps_its_results_for_a_changed_apply() {
-    let sample = Sample::unpack("0.1.7", "closed");
-    let expected = answered(&sample.join("acknowledged"));
+    reopen_closed(&Sample::unpack("0.1.7", "closed"));
+}
 
-    let (logs, events) = open::<1>(&fresh(&sample), "second", &[0, 1, 2]);
-    assert_bills(&logs, &expected);
-    assert!(!events.took_any(&["results_changed", "answers_differ"]));
+/// The programs are those of the test above, but request ids had a lifetime of one second. Most had
+/// expired before the snapshots and the backup, so only `retained 1` has their answers.
+#[test]
+#[ignore = "slow"]
+fn a_closed_log_of_0_2_0_keeps_its_results_and_its_expired_request_ids() {
+    reopen_closed(&Sample::unpack("0.2.0", "closed"));
+}
 
-    for majority in MAJORITIES {
-        let (logs, events) = open::<3>(&fresh(&sample), "third", majority);
-        assert_bills(&logs, &expected);
-        assert!(!events.took_any(&["results_changed"]), "{majority:?}");
-    }
+/// The members were idle for 30 seconds before they were closed, which only `log-clock` shows. Their
+/// machine has booted since, so the downtime does not count.
+#[test]
+#[ignore = "slow"]
+fn the_clock_of_0_2_0_continues_from_its_last_reading() {
+    let sample = Sample::unpack("0.2.0", "idle");
+    let time = |bill: &str| bill.rsplit(' ').next().unwrap().parse::<u64>().unwrap();
+    let last = time(&answered(&sample.join("acknowledged")).pop_last().unwrap().1);
 
-    for id in 0..3 {
-        let cluster = fresh(&sample);
-        cluster.builder(id).program("second").recover(Cellar::<1>::default()).unwrap();
-        assert_bills(&open::<1>(&cluster, "second", &[id]).0, &expected);
-    }
-    assert_backup(&sample);
+    let (logs, _) = open::<1>(&fresh(&sample), "first", &[0, 1, 2]);
+    let passed = time(&wait(logs[0].propose(order("new", 0)))) - last;
+    assert!((29_000..600_000).contains(&passed), "{passed} ms have passed");
+    close_all(&logs);
 }
 
 /// `second` has the price 2. The journals of `a` and `c` have its takeover, and `b` a snapshot.
 #[test]
 #[ignore = "slow"]
 fn a_killed_log_of_0_1_7_keeps_its_takeover_and_refuses_a_changed_apply() {
-    let sample = Sample::unpack("0.1.7", "killed");
-    let expected = answered(&sample.join("acknowledged"));
-    fresh(&sample).assert_undecided_votes(&[0, 1, 2]);
-
-    for majority in MAJORITIES {
-        let (logs, events) = open::<2>(&fresh(&sample), "second", majority);
-        assert_bills(&logs, &expected);
-        assert!(!events.took_any(&["results_changed"]), "{majority:?}");
-    }
-
-    // Only `progress` shows that another price changes the results of the journals.
-    let cluster = fresh(&sample);
-    let changed = |id| cluster.builder(id).program("third").open(Cellar::<3>::default());
-    for log in Vec::from_iter((0..3).map(changed)).into_iter().flat_map(|it| it.wait()) {
-        assert!(log.read(|_| ()).timeout(Duration::from_secs(20)).wait().is_err());
-        // A replica that has failed reports that again.
-        let _ = log.close().wait();
-    }
-
     // The usual upgrade is another program with the same `apply`. Then it restarts.
-    for _ in 0..2 {
-        assert_bills(&open::<2>(&cluster, "upgraded", &[0, 1, 2]).0, &expected);
-    }
+    reopen_killed(&Sample::unpack("0.1.7", "killed"), ["upgraded", "upgraded"]);
+}
 
-    let cluster = fresh(&sample);
-    let copies = Copies::new([cluster.path("c/log")]);
-    cluster.builder(0).program("second").recover_with(copies, Cellar::<2>::default()).unwrap();
-    assert_bills(&open::<2>(&cluster, "second", &[0]).0, &expected);
-    assert_backup(&sample);
+/// `second` has the price 2, and has replaced `first` member by member.
+#[test]
+#[ignore = "slow"]
+fn a_killed_log_of_0_2_0_keeps_its_takeover_and_needs_its_program_once_more() {
+    reopen_killed(&Sample::unpack("0.2.0", "killed"), ["second", "upgraded"]);
+}
+
+/// The members have had different prices under one name of the program. The file `NAME.acknowledged`
+/// has the results of that member.
+#[test]
+#[ignore = "slow"]
+fn members_that_0_2_0_left_in_dispute_serve_nothing_until_a_recovery() {
+    let sample = Sample::unpack("0.2.0", "disputed");
+    recover_disputed::<1>(&sample, 0);
+    recover_disputed::<2>(&sample, 1);
+    recover_disputed::<3>(&sample, 2);
 }
 
 /// The clients are `held` with the rules 4, and then others with the rules 5. The clocks were set
@@ -90,26 +82,15 @@ fn a_killed_log_of_0_1_7_keeps_its_takeover_and_refuses_a_changed_apply() {
 #[test]
 #[ignore = "slow"]
 fn commands_of_0_1_7_keep_their_rules_and_the_offset_of_their_clock() {
-    let sample = Sample::unpack("0.1.7", "sql");
-    let expected = answered(&sample.join("acknowledged"));
-    let stored = Cluster::<Labels>::new(&sample, 3, |builder| builder);
-    stored.assert_undecided_votes(&[0, 1, 2]);
+    reopen_labels(&Sample::unpack("0.1.7", "sql"), &["held", "final", "new"]);
+}
 
-    // Only a majority has all of the load.
-    let before_load =
-        |all: Answered| Answered::from_iter(all.into_iter().filter(|(id, _)| !is_load(&id.0)));
-    for id in 0..3 {
-        let log = stored.recovered(id);
-        assert_eq!(before_load(labels(&log)), before_load(expected.clone()), "replica {id}");
-        wait(log.close());
-    }
-
-    for majority in MAJORITIES {
-        let cluster = stored.copied();
-        let logs = wait_all(majority.iter().map(|&id| cluster.builder(id).open(cluster.state(id))));
-        assert_labels(&logs, &expected);
-    }
-    assert_labels(&[stored.restored()], &answered(&sample.join("backup.acknowledged")));
+/// The request ids had a lifetime of one second. Those of the client `final` had expired before the
+/// snapshots and the backup, so only the databases have them, as `retained 1`.
+#[test]
+#[ignore = "slow"]
+fn databases_of_0_2_0_keep_their_rows_and_their_expired_request_ids() {
+    reopen_labels(&Sample::unpack("0.2.0", "sql"), &["final", "new"]);
 }
 
 /// The credit was 250. Each of six clients may have had an open passage, which can take effect at
@@ -192,37 +173,99 @@ impl Tables for Labels {
     }
 }
 
-fn answered(file: &Path) -> Answered {
-    let parse = |line: &str| {
-        let [client, number, answer] = Vec::from_iter(line.splitn(3, ' ')).try_into().unwrap();
-        ((client.into(), number.parse().unwrap()), answer.into())
-    };
-    fs::read_to_string(file).unwrap().lines().map(parse).collect()
-}
+fn reopen_closed(sample: &Path) {
+    let expected = answered(&sample.join("acknowledged"));
 
-/// Whether this client was sending requests when the members were killed.
-fn is_load(client: &str) -> bool {
-    client.starts_with("load")
-}
+    let (logs, events) = open::<1>(&fresh(sample), "second", &[0, 1, 2]);
+    assert_bills(&logs, &expected);
+    assert!(!events.took_any(&["results_changed", "answers_differ"]));
 
-/// Each answered request has its effect. Of the others, only the next one of the load may have it,
-/// and those of the client `new`, which is this test. `retry` gives the first answers again.
-fn assert_answers(found: &Answered, expected: &Answered, retry: impl Fn(&str, u64) -> String) {
-    for (id @ (client, number), answer) in expected {
-        assert_eq!(found.get(id), Some(answer), "{id:?}");
-        if !expected.contains_key(&(client.clone(), number + 3)) {
-            assert_eq!(&retry(client, *number), answer, "a retry of {id:?}");
-        }
+    for majority in MAJORITIES {
+        let (logs, events) = open::<3>(&fresh(sample), "third", majority);
+        assert_bills(&logs, &expected);
+        assert!(!events.took_any(&["results_changed"]), "{majority:?}");
     }
 
-    for id @ (client, number) in found.keys().filter(|id| !expected.contains_key(id)) {
-        let is_next = expected.contains_key(&(client.clone(), number.saturating_sub(1)));
-        assert!(is_next && is_load(client) || client == "new", "{id:?} was never sent");
+    for id in 0..3 {
+        let cluster = fresh(sample);
+        cluster.builder(id).program("second").recover(Cellar::<1>::default()).unwrap();
+        assert_bills(&open::<1>(&cluster, "second", &[id]).0, &expected);
     }
+    assert_backup(sample);
 }
 
-fn fresh(sample: &Path) -> Cluster {
-    Cluster::new(sample, 3, |builder| builder).copied()
+/// After a changed `apply` was refused, the `programs` open the data one after the other.
+fn reopen_killed(sample: &Path, programs: [&str; 2]) {
+    let expected = answered(&sample.join("acknowledged"));
+    fresh(sample).assert_undecided_votes(&[0, 1, 2]);
+
+    for majority in MAJORITIES {
+        let (logs, events) = open::<2>(&fresh(sample), "second", majority);
+        assert_bills(&logs, &expected);
+        assert!(!events.took_any(&["results_changed"]), "{majority:?}");
+    }
+
+    // Another price would change the results of the journals. For 0.1.7, only `progress` shows that.
+    let cluster = fresh(sample);
+    let changed = |id| cluster.builder(id).program("third").open(Cellar::<3>::default());
+    for log in Vec::from_iter((0..3).map(changed)).into_iter().flat_map(|it| it.wait()) {
+        assert!(log.read(|_| ()).timeout(Duration::from_secs(20)).wait().is_err());
+        // A replica that has failed reports that again.
+        let _ = log.close().wait();
+    }
+
+    for program in programs {
+        assert_bills(&open::<2>(&cluster, program, &[0, 1, 2]).0, &expected);
+    }
+
+    let cluster = fresh(sample);
+    let copies = Copies::new([cluster.path("c/log")]);
+    cluster.builder(0).program("second").recover_with(copies, Cellar::<2>::default()).unwrap();
+    assert_bills(&open::<2>(&cluster, "second", &[0]).0, &expected);
+    assert_backup(sample);
+}
+
+/// The member is alone, so only its file `disputed` shows the difference.
+fn recover_disputed<const PRICE: u64>(sample: &Path, id: usize) {
+    let cluster = fresh(sample);
+    let (logs, _) = open::<PRICE>(&cluster, "first", &[id]);
+    wait_until("the member knows of its dispute", || {
+        logs[0].status().health.waits_for().is_some_and(|cause| cause.contains("differed"))
+    });
+
+    let read = logs[0].read_stale(|_| ()).timeout(PATIENCE).wait();
+    assert!(read.as_ref().is_err_and(|error| error.to_string().contains("differed")), "{read:?}");
+    close_all(&logs);
+
+    let expected = answered(&sample.join(cluster::NAMES[id]).with_extension("acknowledged"));
+    cluster.builder(id).program("first").recover(Cellar::<PRICE>::default()).unwrap();
+    assert_bills(&open::<PRICE>(&cluster, "first", &[id]).0, &expected);
+}
+
+fn reopen_labels(sample: &Path, clients: &[&str]) {
+    let expected = answered(&sample.join("acknowledged"));
+    let stored = Cluster::<Labels>::new(sample, 3, |builder| builder);
+    stored.assert_undecided_votes(&[0, 1, 2]);
+
+    // Only a majority has all of the load.
+    let before_load =
+        |all: Answered| Answered::from_iter(all.into_iter().filter(|(id, _)| !is_load(&id.0)));
+    for id in 0..3 {
+        let log = stored.recovered(id);
+        assert_eq!(before_load(labels(&log)), before_load(expected.clone()), "replica {id}");
+        wait(log.close());
+    }
+
+    for majority in MAJORITIES {
+        let cluster = stored.copied();
+        let logs = wait_all(majority.iter().map(|&id| cluster.builder(id).open(cluster.state(id))));
+        assert_labels(&logs, &expected, clients);
+    }
+    assert_labels(&[stored.restored()], &answered(&sample.join("backup.acknowledged")), clients);
+}
+
+fn order(client: &str, number: u64) -> Order {
+    Order::Buy { client: client.into(), number }
 }
 
 fn open<const PRICE: u64>(
@@ -237,7 +280,6 @@ fn open<const PRICE: u64>(
 
 /// Also pays the price of this program for a new order, and closes the logs.
 fn assert_bills<const PRICE: u64>(logs: &[Log<Cellar<PRICE>>], expected: &Answered) {
-    let order = |client: &str, number| Order::Buy { client: client.into(), number };
     for log in logs {
         assert_answers(&wait(log.read(|it| it.bills.clone())), expected, |client, number| {
             let retry = log.submit_once(&RequestId::new(client, number), order(client, number));
@@ -273,15 +315,15 @@ fn label(log: &cluster::Log<Labels>, client: &str, number: u64) -> Result<String
     log.submit_once(&RequestId::new(client, number), row).timeout(PATIENCE).wait().unwrap()
 }
 
-/// A rejected request stays rejected, and a new one gets the rules 5. Closes the logs.
-fn assert_labels(logs: &[cluster::Log<Labels>], expected: &Answered) {
+/// A rejected request of the `clients` stays rejected, and a new one gets the rules 5. Closes the logs.
+fn assert_labels(logs: &[cluster::Log<Labels>], expected: &Answered, clients: &[&str]) {
     for log in logs {
         expect_final_formats(log);
         assert_answers(&labels(log), expected, |client, number| {
             label(log, client, number).unwrap()
         });
 
-        for client in ["held", "final", "new"] {
+        for &client in clients {
             let accepted = [0, 1, 2].map(|number| label(log, client, number).is_ok());
             assert_eq!(accepted, [true, client != "held", false], "{client}");
         }

@@ -16,6 +16,7 @@ pub type Log<T> = heardof_log::Log<OnDisk<Sqlite<T>>>;
 
 /// The members of a sample, and then a joiner and a learner.
 pub const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
+pub const MAJORITIES: [&[usize]; 4] = [&[0, 1, 2], &[0, 1], &[0, 2], &[1, 2]];
 pub const SECRET: &str = "sample";
 
 /// Tables whose commands are SQL.
@@ -152,6 +153,11 @@ impl<T: Tables> Cluster<T> {
         logs.iter().for_each(check);
         logs
     }
+}
+
+/// A copy of the three members of a sample, with a state in memory.
+pub fn fresh(sample: &Path) -> Cluster {
+    Cluster::new(sample, 3, |builder| builder).copied()
 }
 
 /// The last leader finds no successor, and waits ten time-outs. They are long on a busy machine.
