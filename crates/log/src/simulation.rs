@@ -14,7 +14,6 @@
 //! | `operator`, `storage_faults`, `storm` | what operators do, right and wrong; the same with stores; the faults of a run |
 //! | `runbook` | an operator who has only the book, and takes each step as early as that allows; addresses that change owners, clones and twins |
 //! | `deployment` | new programs, good and defective, and the way back |
-//! | `caches` | deployments that leave no member with the state of the reference program |
 //! | `operations`, `restore` | transfers, snapshots and backups during those faults; restores and recoveries, killed and repeated; commands that they skip |
 //! | `resources` | a run with slow disks, narrow links and long commands |
 //! | `availability` | a run with stalls, pauses, deaths, broken links or a distant member, judged as a client would |
@@ -27,7 +26,7 @@
 //! | `costs`, `thrift` | the syncs of reads and of an idle cluster; the pause when a member shuts down; the frames that a busy leader delays |
 //! | `clock_faults` | stalls, pauses, downtimes, and slewed or stepped clocks, which must shorten no lease |
 //! | `timers` | a state with timers, in storms and deployments; one that stays due, or panics |
-//! | `script`, `scripts` | regression tests that build a situation step by step; one for each injected bug |
+//! | `script`, `scripts` | the steps that build a situation; the regression tests made of them, one for each injected bug |
 //! | `traffic` | the routes of commands and the bytes on them, for scripts |
 //! | `oracle`, `lockstep`, `segments`, `true_time` | what must hold |
 //! | `digest` | one number for the behaviour of a run, which a refactoring must keep |
@@ -40,8 +39,6 @@ mod application;
 mod attempts;
 #[cfg(any(test, feature = "canaries"))]
 mod availability;
-#[cfg(test)]
-mod caches;
 mod clients;
 mod clock_faults;
 #[cfg(test)]

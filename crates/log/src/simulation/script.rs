@@ -4,7 +4,7 @@
 //! [`World::reach`], and [`detects`] runs it a second time with the bug that it is about:
 //!
 //! ```text
-//! detects(Bug::VoteUnkept, "is lost", || {
+//! detects(Bug::VoteUnkept, LOST, || {
 //!     let mut world = World::whole(Shape::TYPED);
 //!     ..
 //!     world.reach("host 1 has voted", |world| ..);
@@ -12,13 +12,38 @@
 //!     world.check();
 //! });
 //! ```
+//!
+//! | module | has the steps for |
+//! |---|---|
+//! | `worlds` | the cluster with which a script begins |
+//! | `clients` | writes and reads |
+//! | `hosts` | starts, pauses and disks; what a replica reports |
+//! | `operator` | snapshots, backups, transfers of the leadership and joins |
+//! | `links`, `frames` | faults and limits of the network; single frames |
+//! | `ledgers` | assertions on the executed commands |
 
+mod clients;
+mod frames;
+mod hosts;
+mod ledgers;
+mod links;
+mod operator;
+mod worlds;
+
+pub(super) use {clients::*, frames::*, hosts::*, ledgers::*, links::*, operator::*, worlds::*};
+
+use super::TIMEOUT;
 use super::operator::RECOVERY_TIME;
 use super::world::{Shape, World};
 use crate::injected_bug::{Bug, INJECTED};
+use heardof_node::lineage::SILENT;
 use heardof_sim::platform::Cut;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+/// In this time each member gets a new answer to its heartbeats, and none is taken for silent.
+pub(super) const HEARTBEAT_TIME: u64 = SILENT / 4;
+/// How long a script waits for an event that must not happen.
+pub(super) const OBSERVATION_TIME: u64 = 40 * TIMEOUT;
 /// Begins the message of a script that has missed its situation.
 const NOT_REACHED: &str = "the script has not reached its situation";
 
@@ -62,8 +87,7 @@ impl Shape {
 impl World {
     /// An idle cluster in which all members vote.
     pub(super) fn whole(shape: Shape) -> World {
-        let mut world = World::new(0, shape);
-        world.is_traced = std::env::var_os("HEARDOF_TRACE").is_some();
+        let mut world = unstarted(shape);
         world.make_whole();
         world
     }

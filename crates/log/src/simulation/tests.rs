@@ -4,16 +4,11 @@ use super::digest::digest_of;
 use super::ledger::{Command, ID_LIFETIME, request};
 use super::sample::assert_covered;
 use super::storm::run;
-use super::traffic::{SHORT, write};
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT};
 use crate::RequestId;
-use crate::cluster::Mismatch;
 use crate::error::ReplicaError;
-use crate::message::HELLO;
-use crate::operation::Action;
 use crate::platform::environment::lock;
-use crate::replica::WINDOW;
 use heardof_sim::platform::{Cut, End, Weather};
 use heardof_test_support::by_tier;
 
@@ -87,33 +82,6 @@ fn random_runs_lose_no_acknowledged_write() {
     });
 }
 
-/// The replica learns of the end of a connection that it has closed only in its next turn, after it
-/// has given the same place to a new one.
-#[test]
-fn a_late_end_of_a_connection_leaves_the_read_of_the_next_one() {
-    let mut world = cluster(0, 3, true);
-    let machine = world.hosts[1].machine.clone();
-    let first = world.connect(1);
-    world.run_for(TIMEOUT);
-
-    machine.blocked_until.set(world.now() + TIMEOUT);
-    let empty_message = [HELLO, 0, 0, 0, 0];
-    world.network.borrow_mut().send(first, empty_message.to_vec());
-    let turns = machine.turns.get();
-    world.reach("a turn has read the malformed message", |_| machine.turns.get() > turns);
-
-    machine.blocked_until.set(world.now() + TIMEOUT);
-    let next = world.connect(1);
-    world.network.borrow_mut().send(next, request(true, Command::default()));
-    world.run_for(TIMEOUT / 2);
-    let is_closed = world.network.borrow().sockets[first].is_broken;
-    let has_rested = machine.turns.get() == turns + 1;
-    world.assert_reached("the last turn has closed the connection", is_closed && has_rested);
-
-    let is_answered = |world: &World| !world.network.borrow().sockets[next].received.is_empty();
-    assert!(world.run_until(20 * TIMEOUT, is_answered), "the read is dropped");
-}
-
 #[test]
 fn a_run_depends_on_its_seed_alone() {
     let digests = || [0, 1, 2, 3, 4, 5].map(|seed| digest_of(|| run(seed, false)));
@@ -155,41 +123,6 @@ fn a_wrong_store_is_refused() {
         world.oracle.borrow().coverage.contains_key("refused stores")
     };
     assert!((0..40).any(is_refused));
-}
-
-/// The other store is from before the charter of its cluster, and the own snapshot is later.
-#[test]
-fn a_foreign_store_without_an_identity_is_not_taken_for_a_second_history() {
-    // The first leader proposes the charter in vain, and the next one waits for all founders.
-    let mut other = World::new(1, Shape::STORE);
-    other.network.borrow_mut().weather.loss = 100;
-    other.supervise();
-    other.reach("all founders vote", |other| other.hosts.iter().all(|host| host.view().votes));
-    other.crash(0, Crash::Process);
-    other.calm();
-
-    other.reach("host 1 is open", |other| other.handle(1).is_some());
-    write(&mut other, 1, SHORT);
-    let foreign = other.hosts[1].view();
-    other.assert_reached("a command precedes the charter", !foreign.has_identity);
-    other.terminate(1);
-
-    let mut world = World::whole(Shape::STORE);
-    world.await_handles();
-    while world.hosts[0].view().applied <= foreign.applied + WINDOW {
-        write(&mut world, 0, SHORT);
-    }
-    let call = world.call(0, Action::Snapshot);
-    let (answer, _) = world.finish(call, 100 * TIMEOUT);
-    world.assert_reached("the own snapshot is stored", matches!(answer, Some(Ok(_))));
-
-    world.crash(0, Crash::Process);
-    lock(&world.hosts[0].volume).store = lock(&other.hosts[1].volume).store.clone();
-    world.start(0);
-    let Some(ReplicaError::At(_, error)) = &world.hosts[0].error else {
-        panic!("the start is not refused:\n{}", world.describe())
-    };
-    assert!(matches!(**error, ReplicaError::ForeignState(Mismatch::Commands)), "{error:?}");
 }
 
 /// The receiver pauses during the transfer, until its source has spooled the later writes.

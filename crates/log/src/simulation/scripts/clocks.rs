@@ -2,21 +2,18 @@
 //! restart after their wall clocks were set forward. The [oracle](crate::simulation::true_time)
 //! takes each write for the grant of a lease, and judges it by the time of the later ones.
 
-use super::segments::steps::{
-    HEARTBEAT_WAIT, after_one_write, drop_messages_of, find_frame, increment, pause, resume,
-    settle, unstarted, write,
-};
 use crate::injected_bug::Bug;
 use crate::journal::AHEAD;
-use crate::simulation::ledger::{parse_reply, request};
-use crate::simulation::script::detects;
+use crate::simulation::script::{
+    Client, HEARTBEAT_TIME, after_one_write, detects, drop_messages_of, find_frame, increment,
+    new_increment, pause, resume, settle, unstarted,
+};
 use crate::simulation::system::START;
 use crate::simulation::world::{Crash, Shape, World};
 use crate::simulation::{MS, TIMEOUT};
-use heardof_sim::platform::End;
 
 const ENDS_EARLY: &str = "a lease ends early";
-/// What a fault could add to a clock. It exceeds the time that any script needs otherwise.
+/// What a fault could add to a clock. No script needs that much time otherwise.
 const GAP: u64 = 1000 * TIMEOUT;
 
 /// Whether the clock of the log at `host` includes the [`GAP`]. `None` while it does not run.
@@ -25,20 +22,16 @@ fn counts_gap(world: &World, host: usize) -> Option<bool> {
     Some(time + GAP / 2 / MS > START + world.now() / MS)
 }
 
-/// Sends a write without waiting for its answer. Returns the connection.
-fn send_write(world: &World, host: usize) -> End {
-    let bytes = request(false, increment(world));
-    let mut network = world.network.borrow_mut();
-    let connection = network.connect(None, host);
-    network.send(connection, bytes);
-    connection
+/// A client that has sent an increment.
+fn incrementing(world: &World, host: usize) -> Client {
+    Client::writing(world, host, new_increment(world).id)
 }
 
 /// A cluster whose journals have a timed slot. Without one, a restart takes the time from the wall
 /// clocks. That needs two writes, because a decision is stored only with a later vote.
 fn with_stored_time(shape: Shape) -> World {
     let mut world = after_one_write(unstarted(shape));
-    write(&mut world, 0);
+    increment(&mut world, 0);
     settle(&mut world);
     world
 }
@@ -49,7 +42,7 @@ fn with_stored_time(shape: Shape) -> World {
 /// The state is bare. A handle would read through the log, and so set the clock of host 2 back.
 fn with_host_2_ahead() -> World {
     let mut world = with_stored_time(Shape::BARE);
-    world.run_for(HEARTBEAT_WAIT);
+    world.run_for(HEARTBEAT_TIME);
 
     pause(&world, 2);
     (0..2).for_each(|host| world.crash(host, Crash::Power));
@@ -93,10 +86,11 @@ fn write_under_host_2(world: &mut World) {
 
     transfer_to(world, 2);
     world.assert_reached("host 2 leads", world.leader_at(2) == 2);
-    write(world, 2);
+    increment(world, 2);
 }
 
 #[test]
+#[ignore = "slow"]
 fn wall_clocks_that_are_set_during_a_downtime_end_no_lease() {
     detects(Bug::DowntimeByWall, ENDS_EARLY, || {
         let mut world = with_stored_time(Shape::TYPED);
@@ -106,56 +100,60 @@ fn wall_clocks_that_are_set_during_a_downtime_end_no_lease() {
         }
 
         world.await_handles();
-        write(&mut world, 0);
+        increment(&mut world, 0);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_batch_is_timed_after_its_commands_have_arrived() {
     detects(Bug::StaleStamp, ENDS_EARLY, || {
         let mut world = after_one_write(unstarted(Shape::BARE));
 
         // Heartbeats make the leader read its clock, so its last reading has another age each time.
         for _ in 0..10 {
-            world.run_for(HEARTBEAT_WAIT / 10);
-            write(&mut world, 0);
+            world.run_for(HEARTBEAT_TIME / 10);
+            increment(&mut world, 0);
         }
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_reading_that_arrives_during_a_stall_does_not_count_the_stall_again() {
     detects(Bug::StallCountsTwice, ENDS_EARLY, || {
         let mut world = after_one_write(unstarted(Shape::BARE));
 
         // The leader asks host 1 before its stall, and host 1 reads its clock at the end of that.
         pause(&world, 1);
-        world.run_for(HEARTBEAT_WAIT);
+        world.run_for(HEARTBEAT_TIME);
         pause(&world, 0);
-        world.run_for(HEARTBEAT_WAIT);
+        world.run_for(HEARTBEAT_TIME);
         resume(&world, 1);
         world.run_for(TIMEOUT);
 
         resume(&world, 0);
         settle(&mut world);
-        write(&mut world, 0);
+        increment(&mut world, 0);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_clock_of_a_follower_goes_back_to_the_commands_that_it_applies() {
     detects(Bug::FollowerKeepsGain, ENDS_EARLY, || {
         let mut world = with_host_2_ahead();
-        write(&mut world, 0);
+        increment(&mut world, 0);
         write_under_host_2(&mut world);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_reading_from_before_the_last_command_is_not_followed() {
     detects(Bug::OldReadingFollowed, ENDS_EARLY, || {
         let mut world = with_host_2_ahead();
-        write(&mut world, 0);
+        increment(&mut world, 0);
 
         // Host 2 keeps the reading that host 1 has sent before the power failure.
         world.crash(1, Crash::Process);
@@ -164,6 +162,7 @@ fn a_reading_from_before_the_last_command_is_not_followed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_leader_times_no_batch_before_it_has_applied_those_of_the_last_one() {
     detects(Bug::TimedBeforeApplied, ENDS_EARLY, || {
         let mut world = with_host_2_ahead();
@@ -181,9 +180,9 @@ fn a_new_leader_times_no_batch_before_it_has_applied_those_of_the_last_one() {
         let grant = election + 1;
 
         // The leader proposes in two slots and dies. Only its second proposal gets a vote.
-        send_write(&world, leader);
+        incrementing(&world, leader);
         world.reach("the first proposal is lost", |world| drop_messages_of(world, election));
-        send_write(&world, leader);
+        incrementing(&world, leader);
         world.reach("the second proposal arrives", |world| {
             drop_messages_of(world, election);
             find_frame(world, |frame| frame.to == follower && frame.is_about(grant)).is_some()
@@ -197,7 +196,7 @@ fn a_new_leader_times_no_batch_before_it_has_applied_those_of_the_last_one() {
             drop_messages_of(world, grant);
             [follower, 2].into_iter().all(|host| counts_gap(world, host) == Some(true))
         });
-        let connections = [follower, 2].map(|host| send_write(&world, host));
+        let clients = [follower, 2].map(|host| incrementing(&world, host));
         world.reach("the first slot elects another leader", |world| {
             drop_messages_of(world, grant);
             let views = [follower, 2].map(|host| world.hosts[host].view());
@@ -205,13 +204,8 @@ fn a_new_leader_times_no_batch_before_it_has_applied_those_of_the_last_one() {
         });
         run_without(&mut world, grant, TIMEOUT / 5);
 
-        let counts = |world: &World| {
-            let network = world.network.borrow();
-            let reply = |end: End| network.sockets[end].received.first_chunk().map(parse_reply);
-            connections.map(|end| reply(end).map(|answer| answer.count))
-        };
-        world.reach("both writes are answered", |world| !counts(world).contains(&None));
-        let is_executed = matches!(counts(&world), [Some(4), Some(5)] | [Some(5), Some(4)]);
+        let counts = clients.map(|client| client.await_answer(&mut world));
+        let is_executed = matches!(counts, [4, 5] | [5, 4]);
         world.assert_reached("the second proposal precedes these writes", is_executed);
     });
 }

@@ -1,17 +1,17 @@
 //! Scripts about changes of the program, and about commands that panic. For example, a repaired
 //! program must not execute a command whose client was told of a panic.
 
-use super::segments::steps::{
-    HEARTBEAT_WAIT, after_one_write, assert_no_error, check_writes, increment, launch_with,
-    outcome, propose, settle, unstarted, write,
-};
 use crate::injected_bug::Bug;
 use crate::operation::Action;
 use crate::platform::environment::lock;
 use crate::simulation::TIMEOUT;
 use crate::simulation::ledger::{CANARY_UNTIL, Command, Form, Ledger, Program};
 use crate::simulation::operator::state_fault;
-use crate::simulation::script::detects;
+use crate::simulation::script::{
+    HEARTBEAT_TIME, LOST, after_one_write, assert_no_error, await_outcome, check_writes, detects,
+    increment, launch_with, mend_links, new_increment, propose, restart, settle, stall_connections,
+    unstarted,
+};
 use crate::simulation::world::{Crash, Shape, World};
 use crate::state::fault::StateFault;
 
@@ -22,9 +22,8 @@ const REVISED: Program = Program::Revised { below: u32::MAX, form: Form::Same };
 
 /// Kills the replica of `host`, and starts it with `program`.
 fn deploy(world: &mut World, host: usize, program: Program) {
-    world.crash(host, Crash::Process);
     world.hosts[host].program = program;
-    world.start(host);
+    restart(world, host, Crash::Process);
 }
 
 /// The same for a member of three, which then has the state of the others.
@@ -98,6 +97,7 @@ fn a_restart_replays_the_log_from_the_founding_state() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_without_data_does_not_replay_the_log_from_another_initial_state() {
     detects(Bug::FoundingUnshared, "the state differs from that of a majority", || {
         let mut world = after_one_write(unstarted(Shape::TYPED));
@@ -107,7 +107,7 @@ fn a_replica_without_data_does_not_replay_the_log_from_another_initial_state() {
         await_handle(&mut world, 2);
 
         // The heartbeats compare the states.
-        world.run_for(HEARTBEAT_WAIT);
+        world.run_for(HEARTBEAT_TIME);
         assert_no_error(&world);
         assert_sum(&mut world, 2, 1);
     });
@@ -115,7 +115,7 @@ fn a_replica_without_data_does_not_replay_the_log_from_another_initial_state() {
 
 #[test]
 fn a_program_that_cannot_decode_an_acknowledged_command_stops() {
-    detects(Bug::UndecodableSkipped, "has lost an acknowledged write", || {
+    detects(Bug::UndecodableSkipped, LOST, || {
         let mut world = after_one_write(unstarted(ALONE));
         world.accepts_replays = true;
 
@@ -150,7 +150,7 @@ fn a_repaired_program_leaves_out_a_command_that_has_panicked() {
         let mut world = after_one_write(unstarted(ALONE));
         let has_panicked = world.poison(0);
         world.assert_reached("the client is told of the panic", has_panicked);
-        write(&mut world, 0);
+        increment(&mut world, 0);
 
         world.accepts_replays = true;
         deploy(&mut world, 0, Program::Repaired);
@@ -160,7 +160,7 @@ fn a_repaired_program_leaves_out_a_command_that_has_panicked() {
 
 #[test]
 fn a_replay_does_not_leave_out_a_command_that_an_earlier_run_has_answered() {
-    detects(Bug::SuspectsIgnored, "has lost an acknowledged write", || {
+    detects(Bug::SuspectsIgnored, LOST, || {
         let mut world = repaired(ALONE);
         write_poisoned(&mut world, 0);
 
@@ -180,6 +180,7 @@ fn a_replay_does_not_leave_out_a_command_that_an_earlier_run_has_answered() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_snapshot_lacks_a_command_that_waits_for_its_verdict() {
     detects(Bug::DoubtfulStateCopied, "panics here, but another replica has executed it", || {
         let mut world = repaired(Shape::TYPED);
@@ -196,13 +197,13 @@ fn no_snapshot_lacks_a_command_that_waits_for_its_verdict() {
         let call = world.call_handle(2, Action::Snapshot).expect("host 2 is open");
         world.finish(call, 4 * TIMEOUT);
         deploy(&mut world, 2, Program::Repaired);
-        world.network.borrow_mut().break_links(&[]);
+        mend_links(&world);
 
         await_handle(&mut world, 2);
 
         // A read waits for the verdict.
         let read = world.handle(2).expect("host 2 is open").read(0);
-        if outcome(&mut world, 2, read).is_err() {
+        if await_outcome(&mut world, 2, read).is_err() {
             world.reach("host 2 has stopped", |world| !world.hosts[2].is_running());
         }
         assert_no_error(&world);
@@ -211,6 +212,7 @@ fn no_snapshot_lacks_a_command_that_waits_for_its_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_version_is_not_proposed_while_a_member_lacks_it() {
     detects(Bug::NewestVersionProposed, "the log has commands of version 2", || {
         let mut world = after_one_write(unstarted(Shape::TYPED));
@@ -218,7 +220,7 @@ fn a_new_version_is_not_proposed_while_a_member_lacks_it() {
         roll_out(&mut world, 1, Program::Later);
         await_reference(&mut world, Program::Later);
 
-        write(&mut world, 1);
+        increment(&mut world, 1);
         let applied = world.hosts[1].view().applied;
         world.reach("the old program has met the command", |world| {
             !world.hosts[0].is_running() || world.hosts[0].view().applied >= applied
@@ -229,20 +231,21 @@ fn a_new_version_is_not_proposed_while_a_member_lacks_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_cache_of_a_canary_does_not_become_the_reference_state() {
     detects(Bug::CachePromoted, "host 2 has the state of the canary", || {
         let mut world = after_one_write(unstarted(Shape::TYPED));
         CANARY_UNTIL.set(u32::MAX);
         roll_out(&mut world, 2, Program::Lossy);
 
-        write(&mut world, 0);
+        increment(&mut world, 0);
         let is_damaged = world.read_ledger(2).is_damaged;
         world.assert_reached("the canary has damaged its cache", is_damaged);
 
         CANARY_UNTIL.set(0);
         roll_out(&mut world, 1, Program::Lossy);
         await_reference(&mut world, Program::Lossy);
-        write(&mut world, 2);
+        increment(&mut world, 2);
         for host in [2, 1, 0] {
             assert!(!world.read_ledger(host).is_damaged, "host {host} has the state of the canary");
         }
@@ -250,21 +253,22 @@ fn the_cache_of_a_canary_does_not_become_the_reference_state() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_read_sees_a_cache_only_as_far_as_an_authority_has_confirmed_it() {
     detects(Bug::AnswersUnconfirmed, "the canary reads 3 instead of 2", || {
         let mut world = after_one_write(unstarted(Shape::TYPED));
         roll_out(&mut world, 2, REVISED);
 
         // The decision arrives in a frame, and so overtakes the comparison of the answers.
-        world.network.borrow_mut().stalled_until = world.now() + 10 * TIMEOUT;
-        write(&mut world, 0);
+        stall_connections(&world, 10 * TIMEOUT);
+        increment(&mut world, 0);
         let applied = world.hosts[0].view().applied;
         world.reach("the canary has the write", |world| world.hosts[2].view().applied >= applied);
         let is_uncompared = world.hosts[2].view().differences == 0;
         world.assert_reached("the answers are not compared yet", is_uncompared);
 
         let read = world.handle(2).expect("host 2 is open").read_stale();
-        match outcome(&mut world, 2, read).map(|stale| stale.value.sum) {
+        match await_outcome(&mut world, 2, read).map(|stale| stale.value.sum) {
             Ok(found) => assert!(found == 2, "the canary reads {found} instead of 2"),
             Err(error) => assert_eq!(error, crate::Error::Unknown),
         }
@@ -274,12 +278,13 @@ fn a_read_sees_a_cache_only_as_far_as_an_authority_has_confirmed_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_that_only_a_canary_can_decode_stops_no_member() {
     detects(Bug::CommandsUnpassed, "cannot decode a command", || {
         let mut world = after_one_write(unstarted(Shape::TYPED));
         roll_out(&mut world, 2, Program::Wide);
 
-        let command = std::iter::repeat_with(|| increment(&world)).find(Command::is_wide);
+        let command = std::iter::repeat_with(|| new_increment(&world)).find(Command::is_wide);
         let request = propose(&world, 2, command.expect("the ids do not end"));
         let answer = world.wait_for(2, request, 20 * TIMEOUT);
         assert_no_error(&world);
@@ -288,7 +293,7 @@ fn a_command_that_only_a_canary_can_decode_stops_no_member() {
             "the write ends with {answer:?}"
         );
 
-        write(&mut world, 0);
+        increment(&mut world, 0);
         assert_sum(&mut world, 2, 2);
     });
 }

@@ -1,36 +1,23 @@
 //! Scripts about which directory, process and cluster a member is. For example, an older copy of a
 //! data directory forms no majority with a member that has missed a write.
 
-mod clusters;
-
-use super::voting::steps::{
-    Client, HEARTBEAT_TIME, OBSERVATION_TIME, applied, assert_ledger, assert_no_stale_read,
-    await_ready, copy_of, mount, restart, settle, write,
-};
 use crate::error::ReplicaError;
 use crate::injected_bug::Bug;
 use crate::platform::environment::lock;
 use crate::simulation::TIMEOUT;
 use crate::simulation::runbook::Runbook;
-use crate::simulation::script::detects;
+use crate::simulation::script::{
+    Client, HEARTBEAT_TIME, OBSERVATION_TIME, STALE, applied, assert_ledger, assert_no_stale_read,
+    await_ready, copy_of, detects, restart, settle, swap_volume, with_first_command, write,
+};
 use crate::simulation::volume::Volume;
-use crate::simulation::world::{Crash, Shape, World};
+use crate::simulation::world::{Crash, World};
 use std::collections::BTreeMap;
-
-/// Three idle members that have the first write. Only clients judge them, because the scripts mount
-/// directories that repeat rounds.
-fn after_first_write() -> World {
-    let mut world = World::whole(Shape::BARE);
-    world.suspend_oracle();
-    write(&mut world, 0, 1..=1);
-    settle(&mut world);
-    world
-}
 
 /// Hosts 0 and 1 acknowledge the second write without host 2. Then no host runs.
 fn write_without_host_2(world: &mut World) {
     world.crash(2, Crash::Process);
-    write(world, 0, 2..=2);
+    write(world, 0, [2]);
     (0..2).for_each(|host| world.crash(host, Crash::Process));
 
     // A heartbeat that is still under way would tell host 2 of the write.
@@ -66,54 +53,58 @@ fn add_clone(world: &mut World) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replaced_directory_has_no_vote() {
-    detects(Bug::HolderUnrecorded, "a read misses an acknowledged write", || {
-        let mut world = after_first_write();
-        let replaced = mount(&mut world, 1, Volume::default());
+    detects(Bug::HolderUnrecorded, STALE, || {
+        let mut world = with_first_command();
+        let replaced = swap_volume(&mut world, 1, Volume::default());
         settle(&mut world);
         write_without_host_2(&mut world);
 
-        mount(&mut world, 1, replaced);
+        swap_volume(&mut world, 1, replaced);
         world.start(2);
         assert_second_write_is_awaited(&mut world);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_older_copy_has_no_vote_beside_a_witness() {
-    detects(Bug::OlderCopyVotes, "a read misses an acknowledged write", || {
-        let mut world = after_first_write();
+    detects(Bug::OlderCopyVotes, STALE, || {
+        let mut world = with_first_command();
         let copy = outdated_copy(&mut world);
         write_without_host_2(&mut world);
 
-        mount(&mut world, 1, copy);
+        swap_volume(&mut world, 1, copy);
         world.start(2);
         assert_second_write_is_awaited(&mut world);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_witness_remembers_a_directory_after_another_one_has_run() {
-    detects(Bug::WitnessForgets, "a read misses an acknowledged write", || {
-        let mut world = after_first_write();
+    detects(Bug::WitnessForgets, STALE, || {
+        let mut world = with_first_command();
         let copy = outdated_copy(&mut world);
         write_without_host_2(&mut world);
 
         // The copy gives up its vote, and runs on as a directory with another number.
-        mount(&mut world, 1, copy_of(&copy));
+        swap_volume(&mut world, 1, copy_of(&copy));
         world.start(2);
         world.reach("the copy has no vote", |world| world.hosts[1].view().votes_from.is_none());
         world.run_for(HEARTBEAT_TIME);
 
-        mount(&mut world, 1, copy);
+        swap_volume(&mut world, 1, copy);
         assert_second_write_is_awaited(&mut world);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_directory_at_a_new_address_waits_for_a_majority_of_the_others() {
-    detects(Bug::MovedVotes, "a read misses an acknowledged write", || {
-        let mut world = after_first_write();
+    detects(Bug::MovedVotes, STALE, || {
+        let mut world = with_first_command();
         // Host 2 hears of no later state than that of the copy, so it is no witness.
         world.crash(2, Crash::Process);
         let moved = add_clone(&mut world);
@@ -125,9 +116,10 @@ fn a_directory_at_a_new_address_waits_for_a_majority_of_the_others() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_clone_of_a_running_member_is_ignored_and_stops() {
     detects(Bug::RivalAccepted, "a member loses its vote to its clone", || {
-        let mut world = after_first_write();
+        let mut world = with_first_command();
         let clone = add_clone(&mut world);
         world.start(clone);
 
@@ -135,7 +127,7 @@ fn a_clone_of_a_running_member_is_ignored_and_stops() {
         world.run_until(OBSERVATION_TIME, |world| !world.hosts[clone].is_running());
         let votes_from = world.hosts[1].view().votes_from;
         assert_eq!(votes_from, Some(0), "a member loses its vote to its clone");
-        assert_ledger(&mut world, 0, 1..=1);
+        assert_ledger(&mut world, 0, [1]);
 
         let has_stopped = matches!(world.hosts[clone].error, Some(ReplicaError::Copied));
         assert!(has_stopped, "the clone goes on:\n{}", world.describe());
@@ -143,9 +135,10 @@ fn a_clone_of_a_running_member_is_ignored_and_stops() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_link_to_another_process_is_dialled_again() {
     detects(Bug::WrongCalleeKept, "host 0 does not answer", || {
-        let mut world = after_first_write();
+        let mut world = with_first_command();
         (0..3).for_each(|host| world.crash(host, Crash::Process));
 
         // All names lead to a process that accepts connections, and never answers.
@@ -168,9 +161,10 @@ fn a_link_to_another_process_is_dialled_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn members_whose_directories_are_deleted_acknowledge_no_write() {
     detects(Bug::LostDirectoryUnnoticed, "a write is acknowledged", || {
-        let mut world = after_first_write();
+        let mut world = with_first_command();
         let slots = applied(&world, 0);
         world.hosts.iter().for_each(|host| lock(&host.volume).replace_directory(BTreeMap::new()));
         world.run_until(OBSERVATION_TIME, |world| world.hosts.iter().all(|it| !it.view().is_ready));

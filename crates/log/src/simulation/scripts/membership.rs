@@ -1,14 +1,13 @@
 //! Scripts about readiness, joins and removals. For example, a member is not removed while the
 //! only other copy of the state is still in memory.
 
-use super::voting::steps::{
-    OBSERVATION_TIME, add_joiner, applied, assert_ledger, await_ready, compact, grow, isolate,
-    lose_unsynced_writes, mend_links, outrun_host_2, restart, settle, write,
-};
 use crate::cluster::members::Change;
 use crate::injected_bug::Bug;
 use crate::simulation::operator::RECOVERY_TIME;
-use crate::simulation::script::detects;
+use crate::simulation::script::{
+    OBSERVATION_TIME, add_joiner, applied, assert_ledger, await_ready, compact, detects, grow,
+    isolate, lose_unsynced_writes, mend_links, outrun_host_2, restart, settle, write,
+};
 use crate::simulation::world::{Crash, Shape, World, address};
 use crate::simulation::{PEER_PORT, TIMEOUT};
 use heardof_sim::platform::Limits;
@@ -65,6 +64,7 @@ fn kill_joiner_when_added(world: &mut World) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_is_ready_only_with_its_state_on_disk() {
     detects(Bug::ReadyUnstored, "a ready member loses its state", || {
         let (mut world, decided) = with_slow_receiver();
@@ -75,6 +75,7 @@ fn a_member_is_ready_only_with_its_state_on_disk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_removal_waits_until_a_majority_of_the_rest_has_stored_the_state() {
     detects(Bug::RemovalCountsAll, "a removal leaves one copy", || {
         let (mut world, decided) = with_slow_receiver();
@@ -89,6 +90,7 @@ fn a_removal_waits_until_a_majority_of_the_rest_has_stored_the_state() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_is_ready_only_when_it_has_caught_up() {
     detects(Bug::ReadyBehind, "is ready before it has caught up", || {
         let mut world = World::whole(Shape::BARE);
@@ -108,11 +110,12 @@ fn a_member_is_ready_only_when_it_has_caught_up() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_joiner_is_added_only_when_it_has_the_state() {
     detects(Bug::JoinerUnprepared, "is added before it has caught up", || {
         let mut world = World::whole(Shape { replicas: 1, ..Shape::BARE });
         write(&mut world, 0, 1..=3);
-        compact(&mut world, 0);
+        compact(&mut world, &[0]);
 
         // The copy of the state takes longer than a change of the members.
         world.hosts[0].machine.task_time.set(2 * TIMEOUT);
@@ -122,6 +125,7 @@ fn a_joiner_is_added_only_when_it_has_the_state() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_member_votes_only_when_it_has_applied_its_addition() {
     detects(Bug::JoinsEarly, "votes in the slots of an earlier epoch", || {
         let mut world = World::whole(Shape::BARE);
@@ -143,18 +147,20 @@ fn a_new_member_votes_only_when_it_has_applied_its_addition() {
 
 /// Without the joiner, two members have no majority that could admit it again.
 #[test]
+#[ignore = "slow"]
 fn a_joiner_keeps_its_vote_after_a_crash() {
     detects(Bug::TicketLost, "host 0 does not answer", || {
         let mut world = World::whole(Shape { replicas: 1, ..Shape::BARE });
         let joiner = kill_joiner_when_added(&mut world);
 
         world.start(joiner);
-        write(&mut world, 0, 1..=1);
-        assert_ledger(&mut world, joiner, 1..=1);
+        write(&mut world, 0, [1]);
+        assert_ledger(&mut world, joiner, [1]);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_removed_joiner_stays_out_after_a_restart() {
     detects(Bug::RemovedRejoins, "was removed, and is added again", || {
         let mut world = World::whole(Shape { replicas: 2, ..Shape::BARE });

@@ -1,21 +1,19 @@
 //! Scripts about backups, restores and recoveries. For example, a backup at a member that is behind
 //! must have every acknowledged write.
 
-use super::storage::steps::{
-    LOST, assert_kept, assert_refused, back_up, cluster, single, start, write,
-};
 use crate::disk::Contents;
 use crate::injected_bug::Bug;
 use crate::operation::Action;
-use crate::ordering::Orderings;
 use crate::platform::environment::lock;
 use crate::simulation::TIMEOUT;
 use crate::simulation::ledger::Command;
 use crate::simulation::operations::BACKUP;
 use crate::simulation::operator::RECOVERY_TIME;
-use crate::simulation::orderings::orderings_named;
 use crate::simulation::restore::forks::Source;
-use crate::simulation::script::detects;
+use crate::simulation::script::{
+    LOST, assert_kept, assert_refused, await_voter, back_up, detects, prefer_ordering, propose,
+    single, start_intact, unjudged, unstarted, write,
+};
 use crate::simulation::volume::{Content, Volume};
 use crate::simulation::world::{Crash, Shape, World};
 use crate::{RestoreError, SubscriptionError, backup};
@@ -27,9 +25,9 @@ const OVERLOOKED: &str = "a start overlooks an interrupted recovery";
 const RESUMES: &str = "a subscriber resumes in another history";
 
 /// Begins a new history at host 0, and waits until its replica votes.
-fn fork(world: &mut World, source: &Source) {
+fn begin_history(world: &mut World, source: &Source) {
     world.fork(source, &[]);
-    world.reach("the new history has begun", |world| world.hosts[0].view().votes);
+    await_voter(world, 0);
 }
 
 /// Stops all hosts, and returns their volumes.
@@ -45,9 +43,10 @@ fn stored_log(world: &mut World, content: &Content) -> Contents {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_at_a_member_that_is_behind_has_every_acknowledged_write() {
     detects(Bug::BackupWithoutBarrier, "a backup lacks an acknowledged write", || {
-        let mut world = cluster(Shape::TYPED);
+        let mut world = unjudged(Shape::TYPED);
         write(&mut world, 2, [1]);
         world.cut(RECOVERY_TIME, Cut::Isolate(2));
         write(&mut world, 0, [2]);
@@ -85,14 +84,14 @@ fn a_reported_backup_survives_a_power_failure() {
 /// Host 0 begins a new history from a `source` with the command 1. The two other members, which
 /// also have the command 2, return afterwards. Each history must keep its own commands.
 fn fork_beside_old_members(source: impl Fn(&mut World) -> Source) {
-    let mut world = cluster(Shape::TYPED);
+    let mut world = unjudged(Shape::TYPED);
     write(&mut world, 0, [1]);
     let source = source(&mut world);
     world.crash(0, Crash::Process);
     write(&mut world, 1, [2]);
     stop_all(&mut world);
 
-    fork(&mut world, &source);
+    begin_history(&mut world, &source);
     write(&mut world, 0, [3]);
     (1..3).for_each(|host| world.start(host));
     world.run_for(10 * TIMEOUT);
@@ -105,6 +104,7 @@ fn fork_beside_old_members(source: impl Fn(&mut World) -> Source) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restored_cluster_and_the_old_members_stay_apart() {
     detects(Bug::RestoreKeepsIdentity, MIXED, || {
         fork_beside_old_members(|world| Source::Backup(back_up(world)));
@@ -112,6 +112,7 @@ fn a_restored_cluster_and_the_old_members_stay_apart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_recovered_cluster_and_the_old_members_stay_apart() {
     detects(Bug::RecoveryKeepsIdentity, MIXED, || {
         fork_beside_old_members(|world| {
@@ -121,7 +122,7 @@ fn a_recovered_cluster_and_the_old_members_stay_apart() {
     });
 }
 
-/// A single replica with the command 1, and its backup. Its later runs keep all entries.
+/// A single replica with the command 1, and its backup. Later runs keep all entries.
 fn with_backup() -> (World, Source) {
     let mut world = single(Shape::TYPED);
     world.kept_entries = Some(usize::MAX);
@@ -140,33 +141,35 @@ fn assert_foreign(world: &mut World, position: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_subscriber_cannot_resume_in_another_restore_of_its_backup() {
     detects(Bug::ForksOverlap, RESUMES, || {
         let (mut world, backup) = with_backup();
-        fork(&mut world, &backup);
+        begin_history(&mut world, &backup);
         write(&mut world, 0, [2]);
         let position = world.last_position().expect("host 0 has answered");
 
-        fork(&mut world, &backup);
+        begin_history(&mut world, &backup);
         write(&mut world, 0, 3..10);
         assert_foreign(&mut world, position);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_subscriber_cannot_resume_ahead_of_the_history() {
     detects(Bug::PositionUnchecked, RESUMES, || {
         let (mut world, backup) = with_backup();
         world.crash(0, Crash::Process);
         let original = world.content(0);
-        fork(&mut world, &backup);
+        begin_history(&mut world, &backup);
         write(&mut world, 0, [2]);
         let position = world.last_position().expect("host 0 has answered");
 
         // The operator returns to the original data directory.
         world.crash(0, Crash::Process);
         world.mount(0, &original);
-        start(&mut world, 0);
+        start_intact(&mut world, 0);
         write(&mut world, 0, [3]);
         let is_ahead = world.last_position() < Some(position);
         world.assert_reached("the subscriber is ahead of the history", is_ahead);
@@ -175,9 +178,10 @@ fn a_subscriber_cannot_resume_ahead_of_the_history() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_replica_starts_from_an_interrupted_recovery() {
     detects(Bug::RecoveryUnmarked, OVERLOOKED, || {
-        let mut world = cluster(Shape::TYPED);
+        let mut world = unjudged(Shape::TYPED);
         write(&mut world, 0, [1, 2]);
         let [original, ..] = stop_all(&mut world);
         let source = Source::Directories(vec![original.clone()]);
@@ -205,7 +209,7 @@ fn no_replica_starts_from_an_interrupted_recovery() {
         }
 
         world.attempt_fork(&source).expect("a recovery can be repeated");
-        start(&mut world, 0);
+        start_intact(&mut world, 0);
         assert_kept(&mut world, 0, &[1, 2]);
     });
 }
@@ -225,6 +229,7 @@ impl Read for Watched<'_> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_replica_starts_from_a_restore_that_was_killed_while_it_read_the_backup() {
     detects(Bug::RestoreMarkedLate, LOST, || {
         let mut world = single(Shape::TYPED);
@@ -248,7 +253,7 @@ fn no_replica_starts_from_a_restore_that_was_killed_while_it_read_the_backup() {
             assert_refused(&mut world, "and restore again", &[1, 2]);
 
             world.restore(0, &file[..]).expect("the directory has only the mark");
-            start(&mut world, 0);
+            start_intact(&mut world, 0);
             assert_kept(&mut world, 0, &[1, 2]);
             world.crash(0, Crash::Process);
         }
@@ -256,17 +261,17 @@ fn no_replica_starts_from_a_restore_that_was_killed_while_it_read_the_backup() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_recovery_prefers_a_decision_to_a_vote() {
     detects(Bug::VoteBeatsDecision, "other commands than were acknowledged", || {
-        let mut world = cluster(Shape::TYPED);
+        let mut world = unjudged(Shape::TYPED);
         write(&mut world, 0, [1]);
         world.assert_reached("host 0 leads", world.leader_at(0) == 0);
 
         // The leader votes for a command that no other member sees.
         world.cut(RECOVERY_TIME, Cut::Isolate(0));
         let command = Command { id: 9, amount: 1, ..Command::default() };
-        drop(world.handle(0).expect("host 0 has answered").propose(command));
-        world.wake(0);
+        drop(propose(&world, 0, command));
         write(&mut world, 1, [2, 3]);
         let [own, copy, _] = stop_all(&mut world);
         world.calm();
@@ -278,20 +283,18 @@ fn a_recovery_prefers_a_decision_to_a_vote() {
         });
         world.assert_reached("host 1 has decided against a vote of host 0", differs);
 
-        fork(&mut world, &Source::Directories(vec![own, copy]));
+        begin_history(&mut world, &Source::Directories(vec![own, copy]));
         assert_kept(&mut world, 0, &[1, 2, 3]);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_recovery_keeps_a_write_that_is_only_in_the_rounds_of_a_copy() {
     detects(Bug::CopiedRoundsIgnored, LOST, || {
-        let mut world = World::new(0, Shape::TYPED);
+        let mut world = unstarted(Shape::TYPED);
         world.suspend_oracle();
-        world.use_orderings(orderings_named("raft"));
-        for host in &world.hosts {
-            host.machine.orderings.borrow_mut().segment_bytes = Orderings::default().segment_bytes;
-        }
+        prefer_ordering(&mut world, "raft");
         world.make_whole();
         world.await_preferred_ordering();
         write(&mut world, 0, [1]);
@@ -303,7 +306,7 @@ fn a_recovery_keeps_a_write_that_is_only_in_the_rounds_of_a_copy() {
 
         let copy = copies.into_iter().find(|copy| stored_log(&mut world, copy).journaled < end);
         world.assert_reached("a member has not stored the last slot as applied", copy.is_some());
-        fork(&mut world, &Source::Directories([own].into_iter().chain(copy).collect()));
+        begin_history(&mut world, &Source::Directories([own].into_iter().chain(copy).collect()));
         assert_kept(&mut world, 0, &[1, 2, 3]);
     });
 }

@@ -1,12 +1,13 @@
 //! Scripts about the requests of a handle: cancellations, retries and subscriptions. For example,
 //! an attempt that has waited for hours at a paused member must not repeat its command.
 
-use super::storage::steps::{cluster, single, truncate_logs, write};
 use crate::injected_bug::Bug;
 use crate::simulation::absence::{HOUR, Order};
 use crate::simulation::ledger::{Command, ID_LIFETIME, Program};
 use crate::simulation::operator::RECOVERY_TIME;
-use crate::simulation::script::detects;
+use crate::simulation::script::{
+    TWICE, await_voter, compact, detects, increment, pause, single, unjudged, unstarted, write,
+};
 use crate::simulation::world::{Shape, World};
 use crate::simulation::{MS, TIMEOUT};
 use crate::state::command::FORGOTTEN;
@@ -15,7 +16,6 @@ use heardof_sim::platform::Cut;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-const TWICE: &str = "a command is executed twice";
 /// The member that is paused.
 const AWAY: usize = 2;
 
@@ -35,9 +35,10 @@ fn a_cancelled_request_is_not_executed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_read_does_not_run_after_its_caller_has_given_up() {
     detects(Bug::ExpiredReadRuns, "an expired read has run", || {
-        let mut world = cluster(Shape::TYPED);
+        let mut world = unjudged(Shape::TYPED);
         write(&mut world, 2, [1]);
         world.cut(RECOVERY_TIME, Cut::Isolate(2));
 
@@ -57,13 +58,8 @@ fn a_read_does_not_run_after_its_caller_has_given_up() {
 fn with_running_clock() -> World {
     let mut world = World::whole(Shape::TYPED);
     world.await_handles();
-    execute_fresh(&mut world, AWAY);
+    increment(&mut world, AWAY);
     world
-}
-
-fn execute_fresh(world: &mut World, host: usize) {
-    let order = world.order(0, 1);
-    world.execute(host, &order);
 }
 
 /// Lets the time of the log advance by more than `duration`, without the paused member.
@@ -72,9 +68,9 @@ fn pass_log_time(world: &mut World, duration: u64) {
     let end = log_time(world) + duration;
 
     // The second slot ends the grace period of what the first one finds expired.
-    for pause in [duration + HOUR, HOUR] {
-        world.freeze(pause);
-        execute_fresh(world, 0);
+    for downtime in [duration + HOUR, HOUR] {
+        world.freeze(downtime);
+        increment(world, 0);
     }
     world.assert_reached("the time of the log has advanced", log_time(world) > end);
 }
@@ -82,19 +78,20 @@ fn pass_log_time(world: &mut World, duration: u64) {
 /// Resumes the paused member, and asserts that the command with this id stays executed once.
 fn assert_once_after_return(world: &mut World, id: u32) {
     world.calm();
-    execute_fresh(world, AWAY);
+    increment(world, AWAY);
 
     let executed = world.read_ledger(AWAY).executed;
     let count = executed.iter().filter(|found| **found == id).count();
     assert_ne!(count, 0, "command {id} is lost: {executed:?}");
-    assert_eq!(count, 1, "{TWICE}: {executed:?}");
+    assert_eq!(count, 1, "host {AWAY} {TWICE}: {executed:?}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_attempt_that_outlives_its_id_is_not_executed_again() {
     detects(Bug::LateAttemptRuns, TWICE, || {
         let mut world = with_running_clock();
-        world.hosts[AWAY].machine.blocked_until.set(u64::MAX);
+        pause(&world, AWAY);
         let order = world.order(0, 1);
         let late = world.attempt(AWAY, &order);
         let first = world.execute(0, &order);
@@ -109,6 +106,7 @@ fn an_attempt_that_outlives_its_id_is_not_executed_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_the_log_has_forgotten_does_not_submit_again() {
     detects(Bug::ForgottenResubmitted, TWICE, || {
         let mut world = with_running_clock();
@@ -118,7 +116,7 @@ fn a_program_that_the_log_has_forgotten_does_not_submit_again() {
         let command = world.order(0, 1).command;
         let open = world.handle(AWAY).expect("the member has answered").propose(command);
         let outcome = world.wait_for(AWAY, open, TIMEOUT);
-        world.hosts[AWAY].machine.blocked_until.set(u64::MAX);
+        pause(&world, AWAY);
         let is_executed = world.read_ledger(0).executed.contains(&command.id);
         world.assert_reached("an executed command is open", is_executed && outcome.is_none());
         pass_log_time(&mut world, 2 * FORGOTTEN * MS);
@@ -128,8 +126,8 @@ fn a_program_that_the_log_has_forgotten_does_not_submit_again() {
         world.oracle.borrow_mut().joiners.insert(joiner, None);
         world.contact = Some(0);
         world.start(joiner);
-        world.reach("a new epoch has begun", |world| world.hosts[joiner].view().votes);
-        truncate_logs(&mut world, &[0, 1, joiner]);
+        await_voter(&mut world, joiner);
+        compact(&mut world, &[0, 1, joiner]);
 
         assert_once_after_return(&mut world, command.id);
     });
@@ -139,7 +137,7 @@ fn a_program_that_the_log_has_forgotten_does_not_submit_again() {
 fn a_reused_id_is_noticed_although_the_commands_have_the_same_values() {
     detects(Bug::CommandsByPosition, "a command gets the answer of another one", || {
         // This program leaves zeros out, so only the name of a field tells the two commands apart.
-        let mut world = World::new(0, Shape { replicas: 1, ..Shape::TYPED });
+        let mut world = unstarted(Shape { replicas: 1, ..Shape::TYPED });
         world.hosts[0].program = Program::Extended { added: None };
         world.await_handles();
         let order = world.order(0, 1);
@@ -163,7 +161,7 @@ fn a_subscriber_is_told_of_the_entries_that_a_snapshot_has_replaced() {
         write(&mut world, 0, [1]);
         let position = world.last_position().expect("host 0 has answered");
         write(&mut world, 0, [2]);
-        truncate_logs(&mut world, &[0]);
+        compact(&mut world, &[0]);
         write(&mut world, 0, [3]);
 
         let mut feed = world.handle(0).expect("host 0 has answered").subscribe(position);

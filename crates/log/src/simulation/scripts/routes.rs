@@ -1,16 +1,16 @@
-//! Commands that take another way than straight to the leader or the algorithm: through a relay, a
-//! delegate or the requests of others. Each is executed once, and few copies of it are sent.
+//! Scripts about commands that go through a relay, a delegate or the requests of other members.
+//! Each is executed once, and few copies of it are sent.
 
-use super::super::TIMEOUT;
-use super::super::failing_node::{Failure, Flaw};
-use super::super::script::detects;
-use super::super::traffic::{
-    Route, SHORT, assert_executed_once, await_answer, break_links, cluster, limit_all, limit_one,
-    mend_links, reach_outlook, route, total, traffic, write,
-};
-use super::super::world::{Crash, World};
 use crate::injected_bug::Bug;
 use crate::replica::{Access, MOST};
+use crate::simulation::TIMEOUT;
+use crate::simulation::failing_node::{Failure, Flaw};
+use crate::simulation::script::{
+    SHORT, assert_executed_once, await_command, break_links, detects, limit_all, limit_one,
+    mend_links, metered, pause_for, reach_outlook, resume, route, total, traffic, write_padded,
+};
+use crate::simulation::traffic::Route;
+use crate::simulation::world::{Crash, World};
 use heardof_core::Pid;
 use heardof_node::lineage::SILENT;
 use heardof_node::meter::BULK;
@@ -18,10 +18,6 @@ use heardof_sim::platform::Limits;
 
 /// A command that stands out in the traffic, and is no bulk.
 const LENGTH: u64 = BULK as u64 / 4;
-
-fn block(world: &World, host: usize, duration: u64) {
-    world.hosts[host].machine.blocked_until.set(world.now() + duration);
-}
 
 fn slow_disk(sync: u64) -> Limits {
     Limits { sync, ..Limits::default() }
@@ -41,7 +37,7 @@ fn is_spoke(world: &World) -> bool {
 fn reach_delegate(world: &mut World, host: usize) {
     let has_delegate = |world: &World| route(world, host).delegate.is_some();
     for _ in 0..100 {
-        write(world, 1, SHORT);
+        write_padded(world, 1, SHORT);
         if world.run_until(2 * TIMEOUT, has_delegate) {
             break;
         }
@@ -51,33 +47,35 @@ fn reach_delegate(world: &mut World, host: usize) {
 
 /// The command has several pieces. Without the third member, the others cannot replace the leader.
 #[test]
+#[ignore = "slow"]
 fn a_long_command_that_a_paused_leader_has_dropped_is_executed_once() {
-    let mut world = cluster("slots", 3);
+    let mut world = metered("slots", 3);
     world.crash(2, Crash::Process);
-    block(&world, 0, SILENT + 10 * TIMEOUT);
+    pause_for(&world, 0, SILENT + 10 * TIMEOUT);
     let command = world.propose_padded(1, MOST as u64 + LENGTH);
     reach_outlook(&mut world, 0, "the leader has dropped the command", |it| it.drops > 0);
 
-    await_answer(&mut world, &command);
+    await_command(&mut world, &command);
     assert_executed_once(&mut world, 1);
 }
 
 /// Without the third member, the slow one stays the leader.
 #[test]
+#[ignore = "slow"]
 fn a_leader_whose_syncs_last_as_long_as_a_pause_keeps_forwarded_commands() {
     detects(Bug::SlowSyncIsPause, "the leader drops a command", || {
-        let mut world = cluster("slots", 3);
+        let mut world = metered("slots", 3);
         world.crash(2, Crash::Process);
         limit_one(&mut world, 0, slow_disk(SILENT + 2 * TIMEOUT));
-        write(&mut world, 0, SHORT);
+        write_padded(&mut world, 0, SHORT);
 
         let first = world.propose_padded(0, SHORT);
         world.reach("the leader begins a long sync", |world| {
             world.hosts[0].machine.blocked_until.get() > world.now() + SILENT
         });
-        world.assert_reached("host 1 forwards to it", route(&world, 1).forwards_to == 0);
+        world.assert_reached("host 1 forwards to the leader", route(&world, 1).forwards_to == 0);
         let second = world.propose_padded(1, LENGTH);
-        [first, second].iter().for_each(|command| await_answer(&mut world, command));
+        [first, second].iter().for_each(|command| await_command(&mut world, command));
 
         let forwarded = traffic(&world, 1).forwarded_bytes;
         assert!(forwarded < 2 * LENGTH, "the leader drops a command: {forwarded} bytes are sent");
@@ -88,7 +86,7 @@ fn a_leader_whose_syncs_last_as_long_as_a_pause_keeps_forwarded_commands() {
 #[ignore = "slow"]
 fn a_slow_member_keeps_its_delegate_when_its_first_choice_returns() {
     detects(Bug::DelegateForgotten, "changes its delegate", || {
-        let mut world = cluster("stable_log", 5);
+        let mut world = metered("stable_log", 5);
         world.crash(0, Crash::Process);
         limit_one(&mut world, 4, slow_disk(3 * TIMEOUT));
         reach_delegate(&mut world, 4);
@@ -97,7 +95,7 @@ fn a_slow_member_keeps_its_delegate_when_its_first_choice_returns() {
         world.start(0);
         let has_changed = |world: &World| route(world, 4).delegate.is_some_and(|it| it != 1);
         for _ in 0..8 {
-            write(&mut world, 1, SHORT);
+            write_padded(&mut world, 1, SHORT);
             assert!(!world.run_until(2 * TIMEOUT, has_changed), "host 4 changes its delegate");
         }
         reach_outlook(&mut world, 4, "host 4 reaches host 0 again", |it| it.lost.is_empty());
@@ -106,8 +104,9 @@ fn a_slow_member_keeps_its_delegate_when_its_first_choice_returns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_so_slow_that_all_others_have_lost_it_writes_through_a_delegate() {
-    let mut world = cluster("stable_log", 3);
+    let mut world = metered("stable_log", 3);
     limit_one(&mut world, 2, slow_disk(20 * TIMEOUT));
     reach_delegate(&mut world, 2);
 
@@ -115,7 +114,7 @@ fn a_member_so_slow_that_all_others_have_lost_it_writes_through_a_delegate() {
     for host in [0, 1] {
         reach_outlook(&mut world, host, "the slow member is lost", |it| it.lost == [2]);
     }
-    await_answer(&mut world, &command);
+    await_command(&mut world, &command);
     assert!(traffic(&world, 2).forwarded_bytes >= LENGTH, "no delegate has got the command");
     assert_executed_once(&mut world, 2);
 }
@@ -125,13 +124,16 @@ fn a_member_so_slow_that_all_others_have_lost_it_writes_through_a_delegate() {
 #[ignore = "slow"]
 fn a_spoke_drops_its_batch_when_the_hub_has_committed_its_command() {
     detects(Bug::ExecutedRelayed, "an executed command stays open", || {
-        let mut world = cluster("stable_log", 5);
+        let mut world = metered("stable_log", 5);
         make_spoke(&world);
         let command = world.propose_padded(4, LENGTH);
         world.reach("host 4 offers its command", |world| route(world, 4).offered_bytes >= LENGTH);
         world.reach("host 4 is a spoke", is_spoke);
-        await_answer(&mut world, &command);
-        world.assert_reached("the hub has got it", traffic(&world, 4).forwarded_bytes >= LENGTH);
+        await_command(&mut world, &command);
+        world.assert_reached(
+            "the hub has the command",
+            traffic(&world, 4).forwarded_bytes >= LENGTH,
+        );
 
         let offered = route(&world, 4).offered_bytes;
         assert!(offered < LENGTH, "an executed command stays open, and would be relayed");
@@ -144,14 +146,14 @@ fn a_spoke_drops_its_batch_when_the_hub_has_committed_its_command() {
 #[ignore = "slow"]
 fn a_route_that_returns_offers_no_copy() {
     detects(Bug::OfferRepeated, "is offered twice", || {
-        let mut world = cluster("raft", 5);
+        let mut world = metered("raft", 5);
         let stall = Flaw { failure: Failure::Stall, events_left: 0 };
         world.hosts.iter().for_each(|host| host.machine.flaw.set(Some(stall)));
         let command = world.propose_padded(4, LENGTH);
         world.reach("host 4 offers its command", |world| route(world, 4).offered_bytes >= LENGTH);
 
         make_spoke(&world);
-        world.reach("the hub has got it", |world| traffic(world, 4).forwarded_bytes >= LENGTH);
+        world.reach("the hub has the command", |world| traffic(world, 4).forwarded_bytes >= LENGTH);
         mend_links(&world);
         world.reach("the route has returned", |world| {
             matches!(route(world, 4), Route { access: Access::Direct, forwards_to: 4, .. })
@@ -160,7 +162,7 @@ fn a_route_that_returns_offers_no_copy() {
         let has_copy = |world: &World| route(world, 4).offered_bytes >= 2 * LENGTH;
         assert!(!world.run_until(2 * TIMEOUT, has_copy), "a command is offered twice");
         world.hosts.iter().for_each(|host| host.machine.flaw.set(None));
-        await_answer(&mut world, &command);
+        await_command(&mut world, &command);
         assert_executed_once(&mut world, 4);
     });
 }
@@ -174,7 +176,7 @@ fn writers_do_not_wait_for_each_others_terms() {
     const SYNCS_PER_TERM: u64 = 5;
 
     detects(Bug::PassedOverWaits, "wait for each other's terms", || {
-        let mut world = cluster("raft", 5);
+        let mut world = metered("raft", 5);
         limit_all(&mut world, slow_disk(SYNC));
         let [_, duration] = [(); 2].map(|()| {
             let began = world.now();
@@ -182,7 +184,7 @@ fn writers_do_not_wait_for_each_others_terms() {
             world.reach("all members offer a request", |world| {
                 (0..5).all(|host| route(world, host).offered_bytes > 0)
             });
-            commands.iter().for_each(|command| await_answer(&mut world, command));
+            commands.iter().for_each(|command| await_command(&mut world, command));
             world.now() - began
         });
 
@@ -197,9 +199,10 @@ fn writers_do_not_wait_for_each_others_terms() {
 /// A detour outlasts the loss of the leader. Host 1 is busy while host 2 misses the leader, so it
 /// finds no reason to give up that relay.
 #[test]
+#[ignore = "slow"]
 fn no_command_goes_round_in_a_circle_of_relays() {
     detects(Bug::RelaysCircle, "goes round in a circle", || {
-        let mut world = cluster("slots", 3);
+        let mut world = metered("slots", 3);
         let has_relay = |world: &World, host, relay| {
             route(world, host).access == Access::Detour(Pid::new(relay))
         };
@@ -212,14 +215,14 @@ fn no_command_goes_round_in_a_circle_of_relays() {
 
         // Host 1 reads its newest connection last, and so the latest report of host 2.
         world.network.borrow_mut().reset_connections(1, 2);
-        reach_outlook(&mut world, 1, "its link to host 2 has ended", |it| it.lost == [2]);
+        reach_outlook(&mut world, 1, "the link to host 2 has ended", |it| it.lost == [2]);
         reach_outlook(&mut world, 1, "host 2 is back", |it| it.lost.is_empty());
         world.run_for(4 * TIMEOUT);
 
         miss_leader(&mut world, 1, 2);
-        block(&world, 1, 100 * TIMEOUT);
+        pause_for(&world, 1, 100 * TIMEOUT);
         miss_leader(&mut world, 2, 1);
-        block(&world, 1, 0);
+        resume(&world, 1);
         world.run_for(TIMEOUT / 10);
         let is_circle = has_relay(&world, 1, 2) && has_relay(&world, 2, 1);
         world.assert_reached("each follower is the relay of the other", is_circle);

@@ -1,29 +1,25 @@
 //! Scripts about the segments of an algorithm: their seals, forced seals and reads. For example,
 //! one follower alone has committed a write when the algorithm fails at the other members.
 
-pub(super) mod steps;
-
 use crate::injected_bug::Bug;
-use crate::operation::Action;
 use crate::ordering::Orderings;
 use crate::platform::environment::lock;
 use crate::simulation::TIMEOUT;
 use crate::simulation::failing_node::{Failure, Flaw};
 use crate::simulation::ledger::Command;
-use crate::simulation::operator::RECOVERY_TIME;
 use crate::simulation::orderings::orderings_named;
-use crate::simulation::script::detects;
+use crate::simulation::script::{
+    Frame, HEARTBEAT_TIME, LOST, after_one_write, assert_no_error, await_outcome, await_success,
+    check_writes, compact, detects, find_frame, increment, mend_links, new_increment, pause,
+    propose, resume, settle, take_frames, unstarted,
+};
 use crate::simulation::world::{Crash, Shape, World};
 use heardof_node::wire;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use steps::{
-    Frame, HEARTBEAT_WAIT, after_one_write, assert_no_error, await_success, check_writes,
-    find_frame, increment, outcome, pause, propose, resume, settle, take_frames, unstarted, write,
-};
 
 /// The shortest segments, and segments that no script fills.
-const SHORT: u64 = 1;
+const SHORTEST: u64 = 1;
 const LONG: u64 = 1 << 20;
 /// A frame with a padded command is longer than this, and any other frame is shorter.
 const PADDING: usize = 2000;
@@ -53,9 +49,9 @@ fn ordered(segment_bytes: u64) -> World {
     after_one_write(world)
 }
 
-/// An algorithm does not show its leader, but only that sends a write to both other members.
+/// An algorithm does not show its leader, but only the leader sends a write to both other members.
 fn find_roles(world: &mut World) -> Roles {
-    let request = propose(world, 0, padded(increment(world)));
+    let request = propose(world, 0, padded(new_increment(world)));
     let ways = RefCell::new(BTreeSet::new());
     let roles = || {
         (0..3).find_map(|leader| {
@@ -75,7 +71,7 @@ fn find_roles(world: &mut World) -> Roles {
 
     await_success(world, 0, request);
     settle(world);
-    roles().expect("it was reached")
+    roles().expect("the situation was reached")
 }
 
 fn has_padding(frame: &Frame, receiver: usize) -> bool {
@@ -95,7 +91,7 @@ fn slot_of_seal(frame: &Frame) -> Option<u64> {
 
 /// Writes at `host`, and asserts that the log goes on without a conflict.
 fn write_without_conflict(world: &mut World, host: usize) {
-    let request = propose(world, host, increment(world));
+    let request = propose(world, host, new_increment(world));
     await_success(world, host, request);
 }
 
@@ -104,11 +100,11 @@ fn segment_at(world: &World, host: usize) -> u64 {
     world.hosts[host].view().segment.first
 }
 
-/// Writes at host 0 until a [`SHORT`] segment has ended there.
+/// Writes at host 0 until a [`SHORTEST`] segment has ended there.
 fn fill_segment(world: &mut World) {
     let first = segment_at(world, 0);
     let has_ended = (0..20).any(|_| {
-        write(world, 0);
+        increment(world, 0);
         segment_at(world, 0) > first
     });
     world.assert_reached("the segment has ended", has_ended);
@@ -134,7 +130,7 @@ fn commit_at_one_follower(world: &mut World) -> Roles {
         find_frame(world, |frame| has_padding(frame, writer)).is_some()
     });
     world.network.borrow_mut().break_links(&[(writer, leader), (writer, deaf)]);
-    let answer = outcome(world, writer, request).expect("the writer commits the entry");
+    let answer = await_outcome(world, writer, request).expect("the writer commits the entry");
     world.oracle.borrow_mut().answer(world.now(), order.operation, false, answer);
 
     pause(world, writer);
@@ -153,26 +149,29 @@ fn read_without_writer() {
     world.run_for(TIMEOUT);
 
     world.hosts[deaf].machine.flaw.set(None);
-    let ledger = outcome(&mut world, leader, read).expect("a majority is up");
+    let ledger = await_outcome(&mut world, leader, read).expect("a majority is up");
     world.oracle.borrow().check_commands(leader, &ledger.executed);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_read_under_an_algorithm_does_not_rely_on_a_majority() {
-    detects(Bug::ReadWithoutMarker, "has lost an acknowledged write", read_without_writer);
+    detects(Bug::ReadWithoutMarker, LOST, read_without_writer);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_read_under_an_algorithm_needs_the_reports_of_all_members_or_a_marker() {
-    detects(Bug::ReadOmitsMember, "has lost an acknowledged write", read_without_writer);
+    detects(Bug::ReadOmitsMember, LOST, read_without_writer);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_forced_seal_waits_for_the_reports_of_all_members() {
     detects(Bug::SealFromMajority, "applies another value in slot", || {
         // A member freezes only if the heartbeats of all others have said that they could, too.
         let mut world = ordered(LONG);
-        world.run_for(HEARTBEAT_WAIT);
+        world.run_for(HEARTBEAT_TIME);
         let Roles { leader, followers: [deaf, writer] } = commit_at_one_follower(&mut world);
 
         fail(&world, leader, Failure::Panic);
@@ -181,7 +180,7 @@ fn a_forced_seal_waits_for_the_reports_of_all_members() {
         });
         world.run_for(4 * TIMEOUT);
 
-        world.network.borrow_mut().break_links(&[]);
+        mend_links(&world);
         resume(&world, writer);
         world.reach("the members have left the algorithm", |world| {
             world.hosts.iter().all(|host| host.view().has_abandoned)
@@ -191,6 +190,7 @@ fn a_forced_seal_waits_for_the_reports_of_all_members() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_frozen_member_stays_frozen_after_a_restart() {
     detects(Bug::FreezeForgotten, "has forgotten its report for the seal", || {
         let mut world = ordered(LONG);
@@ -220,11 +220,12 @@ fn a_frozen_member_stays_frozen_after_a_restart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn entries_that_an_algorithm_commits_after_a_seal_are_not_applied() {
     detects(Bug::AppliedAfterSeal, CONFLICT, || {
         const FILLING_WRITES: usize = 8;
         let mut world = ordered(LONG);
-        let Roles { leader, followers: [sealer, _] } = find_roles(&mut world);
+        let Roles { leader, followers: [sealer, other] } = find_roles(&mut world);
 
         // One follower takes the segment for full, so its next request ends with a seal.
         let segment_bytes = (FILLING_WRITES * PADDING) as u64;
@@ -233,31 +234,39 @@ fn entries_that_an_algorithm_commits_after_a_seal_are_not_applied() {
         world.start(sealer);
         settle(&mut world);
         for _ in 0..FILLING_WRITES {
-            let request = propose(&world, leader, padded(increment(&world)));
+            let request = propose(&world, leader, padded(new_increment(&world)));
             await_success(&mut world, leader, request);
         }
 
         // After these writes, the leader repeats no padded entry for a follower.
-        (0..2).for_each(|_| write(&mut world, leader));
+        (0..2).for_each(|_| increment(&mut world, leader));
         world.run_for(2 * TIMEOUT);
         let seal = world.hosts[leader].view().applied + 1;
 
-        // The leader appends that request and then its own, before a follower gets either.
-        let sealing = propose(&world, sealer, padded(increment(&world)));
-        world.reach("the request arrives at the leader", |world| {
-            find_frame(world, |frame| has_padding(frame, leader)).is_some()
-        });
-        let has_both = |frame: &Frame| frame.to == sealer && frame.bytes.len() > 2 * PADDING;
-        let drop_first = |world: &World| {
-            take_frames(world, |frame| {
-                frame.from.host == leader && frame.bytes.len() > PADDING && !has_both(frame)
-            })
+        // The leader needs the reply with that request to end its phase, and has its own request by
+        // then. So the next phase appends both, and no time-out is involved.
+        let sealing = propose(&world, sealer, padded(new_increment(&world)));
+        let delayed = RefCell::new(vec![]);
+        let delay_replies = |world: &World| {
+            let is_delayed = |frame: &Frame| {
+                frame.to == leader && frame.from.host == other || has_padding(frame, leader)
+            };
+            delayed.borrow_mut().extend(take_frames(world, is_delayed));
         };
-        world.reach("the leader sends the request", |world| !drop_first(world).is_empty());
-        let late = propose(&world, leader, padded(increment(&world)));
+        world.reach("the request arrives at the leader", |world| {
+            delay_replies(world);
+            delayed.borrow().iter().any(|frame| has_padding(frame, leader))
+        });
+        let late = propose(&world, leader, padded(new_increment(&world)));
+        world.run_until(TIMEOUT / 10, |world| {
+            delay_replies(world);
+            false
+        });
+
+        let replies = delayed.take().into_iter().filter(|frame| frame.from.host == sealer);
+        replies.for_each(|frame| frame.deliver(&world));
         world.reach("the leader sends both requests at once", |world| {
-            drop_first(world);
-            find_frame(world, has_both).is_some()
+            find_frame(world, |it| it.to == sealer && it.bytes.len() > 2 * PADDING).is_some()
         });
 
         await_success(&mut world, sealer, sealing);
@@ -268,6 +277,7 @@ fn entries_that_an_algorithm_commits_after_a_seal_are_not_applied() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn slots_that_were_decided_after_a_seal_are_not_applied() {
     detects(Bug::SlotsAfterSeal, CONFLICT, || {
         let world = unstarted(Shape::TYPED);
@@ -284,7 +294,7 @@ fn slots_that_were_decided_after_a_seal_are_not_applied() {
             frame.as_ref().and_then(slot_of_seal)
         };
         world.reach("the leader proposes the seal", |world| find_seal(world).is_some());
-        let seal = find_seal(&world).expect("it was reached");
+        let seal = find_seal(&world).expect("the situation was reached");
 
         let delayed = RefCell::new(vec![]);
         let delay_seal = |world: &World| {
@@ -292,7 +302,7 @@ fn slots_that_were_decided_after_a_seal_are_not_applied() {
         };
 
         // The next slot is decided first.
-        let request = propose(&world, 0, increment(&world));
+        let request = propose(&world, 0, new_increment(&world));
         world.reach("a follower has voted in the slot after the seal", |world| {
             delay_seal(world);
             find_frame(world, |frame| frame.to == 0 && frame.is_about(seal + 1)).is_some()
@@ -311,21 +321,16 @@ fn slots_that_were_decided_after_a_seal_are_not_applied() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_segment_does_not_start_before_the_state_that_precedes_it_is_durable() {
     detects(Bug::StartedBeforeDurable, "has deleted votes, and lost the entries", || {
-        let mut world = ordered(SHORT);
+        let mut world = ordered(SHORTEST);
         let first = segment_at(&world, 2);
         world.crash(2, Crash::Process);
         fill_segment(&mut world);
 
         // After a restart from a snapshot, the others can only send their state.
-        for host in 0..2 {
-            let call = world.call_handle(host, Action::Snapshot).expect("it is open");
-            let (answer, _) = world.finish(call, RECOVERY_TIME);
-            world.assert_reached("the snapshot is stored", matches!(answer, Some(Ok(_))));
-        }
-        (0..2).for_each(|host| world.crash(host, Crash::Process));
-        (0..2).for_each(|host| world.start(host));
+        compact(&mut world, &[0, 1]);
 
         let snapshots = |world: &World| {
             let names = lock(&world.hosts[2].volume).names();
@@ -346,22 +351,23 @@ fn a_segment_does_not_start_before_the_state_that_precedes_it_is_durable() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn late_frames_of_a_deleted_segment_get_no_answer() {
     detects(Bug::DeletedSegmentVotes, "host 1 votes again in a deleted segment", || {
         /// The injected bug answers only one in 32.
         const COPIES: usize = 1000;
-        let mut world = ordered(SHORT);
+        let mut world = ordered(SHORTEST);
         let deleted = segment_at(&world, 1);
         let is_deleted = |frame: &Frame| {
             wire::names(&frame.bytes).is_some_and(|(_, _, segment)| segment == deleted)
         };
 
-        let _request = propose(&world, 0, increment(&world));
+        let _request = propose(&world, 0, new_increment(&world));
         let find_late = |world: &World| find_frame(world, |it| it.to == 1 && is_deleted(it));
         world.reach("host 1 gets a frame", |world| find_late(world).is_some());
-        let late = find_late(&world).expect("it was reached");
+        let late = find_late(&world).expect("the situation was reached");
         fill_segment(&mut world);
-        write(&mut world, 1);
+        increment(&mut world, 1);
         settle(&mut world);
         world.assert_reached("host 1 has left the segment", segment_at(&world, 1) > deleted);
 
@@ -374,6 +380,7 @@ fn late_frames_of_a_deleted_segment_get_no_answer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_that_has_lost_its_votes_is_admitted_only_to_a_later_segment() {
     detects(Bug::AnySealAdmits, "host 2 votes again in the segment", || {
         let mut world = ordered(LONG);

@@ -1,17 +1,16 @@
 //! Scripts about an algorithm that commits nothing while a member is gone, so that no forced seal
 //! helps. For example, the others report the stall, and an operator recovers one of them.
 
-use super::segments::steps::{
-    after_one_write, check_writes, increment, launch_with, propose, unstarted,
-};
 use crate::config::settings::Settings;
 use crate::ordering::Orderings;
 use crate::ordering::stall_clock::STALL_TIMEOUTS;
-use crate::platform::environment::lock;
 use crate::run::{Skip, inspect_in};
 use crate::simulation::TIMEOUT;
 use crate::simulation::ledger::{Answer, Ledger};
-use crate::simulation::volume::{Content, Volume};
+use crate::simulation::script::{
+    after_one_write, check_writes, launch_with, new_increment, propose, unstarted,
+};
+use crate::simulation::volume::Volume;
 use crate::simulation::world::{Crash, Shape, World};
 use crate::{Batches, Config, Inspection, Ordering, Pending};
 use stalling::Stalling;
@@ -96,15 +95,11 @@ fn stall(world: &mut World) -> [Pending<Answer>; 2] {
     });
 
     world.terminate(2);
-    [0, 1].map(|host| propose(world, host, increment(world)))
-}
-
-fn directory_of(world: &World, host: usize) -> Content {
-    lock(&world.hosts[host].volume).clone()
+    [0, 1].map(|host| propose(world, host, new_increment(world)))
 }
 
 fn inspect(world: &mut World, host: usize) -> Inspection {
-    let env = world.tool(&Volume::new(directory_of(world, host).into()));
+    let env = world.tool(&Volume::new(world.content(host).into()));
     let mut settings = Settings::from(Config::new(0, vec![], vec![]));
     settings.orderings = world.hosts[host].machine.orderings.borrow().clone();
     inspect_in(&env, &settings, "data".as_ref()).expect("the directory is intact")
@@ -173,7 +168,7 @@ fn a_recovery_with_all_directories_drops_the_open_requests() {
     assert!(inspection.has_ordering, "{inspection}");
 
     // No directory has committed a request, so none was acknowledged.
-    let copies = [1, 2].map(|host| directory_of(&world, host));
+    let copies = [1, 2].map(|host| world.content(host));
     let kept = world.attempt_recovery(&copies, Skip::default());
     assert_eq!(kept.ok(), Some(inspection.committed.expect("the rounds can be replayed")));
     assert_eq!(read_recovered(&mut world), 1);

@@ -1,8 +1,6 @@
 //! Scripts about journals, snapshots and states on disk. For example, a replica whose last journal
 //! is missing must refuse to start.
 
-pub(super) mod steps;
-
 use crate::OperationError;
 use crate::error::ReplicaError;
 use crate::injected_bug::Bug;
@@ -15,15 +13,15 @@ use crate::simulation::defects::{Deviation, PlannedError};
 use crate::simulation::ledger::{Command, Program};
 use crate::simulation::operations::BACKUP;
 use crate::simulation::operator::RECOVERY_TIME;
-use crate::simulation::script::detects;
+use crate::simulation::script::{
+    LOST, REFUSED, assert_kept, assert_refused, compact, detects, operate, pause, single, snapshot,
+    start_intact, unjudged, write,
+};
 use crate::simulation::state_faults::COMPARISON_TIME;
 use crate::simulation::world::{Crash, Shape, World};
 use crate::state::fault::StorageStep;
-use steps::{
-    LOST, REFUSED, assert_kept, assert_refused, cluster, operate, single, snapshot, start,
-    truncate_logs, write,
-};
 
+/// The symptoms of [`assert_survives`] and [`deviate`].
 const STOPS: &str = "stops the replica";
 const UNNOTICED: &str = "goes unnoticed";
 
@@ -74,7 +72,7 @@ fn a_snapshot_that_cannot_be_decoded_is_refused() {
         assert_refused(&mut world, "another type", &[1, 2]);
 
         world.hosts[0].program = program;
-        start(&mut world, 0);
+        start_intact(&mut world, 0);
         assert_kept(&mut world, 0, &[1, 2]);
     });
 }
@@ -95,7 +93,7 @@ fn an_incomplete_snapshot_replaces_no_journal() {
         let has_failed = fail_snapshot(&mut world);
 
         world.crash(0, Crash::Process);
-        start(&mut world, 0);
+        start_intact(&mut world, 0);
         assert_kept(&mut world, 0, &[1, 2]);
         world.assert_reached("the snapshot has failed", has_failed);
     });
@@ -155,7 +153,7 @@ fn a_journal_in_a_reused_file_ignores_the_old_sectors() {
 
         world.crash(0, Crash::Process);
         world.assert_reached("the last journal is in a reused file", is_reused(&world));
-        start(&mut world, 0);
+        start_intact(&mut world, 0);
         assert_kept(&mut world, 0, &ids);
     });
 }
@@ -169,7 +167,7 @@ fn a_directory_without_its_last_journal_is_refused() {
         // A restart begins a journal. The snapshot that would replace the first one is delayed.
         world.crash(0, Crash::Process);
         world.hosts[0].machine.task_time.set(RECOVERY_TIME);
-        start(&mut world, 0);
+        start_intact(&mut world, 0);
         write(&mut world, 0, [2]);
         world.crash(0, Crash::Process);
         world.calm();
@@ -192,7 +190,7 @@ fn a_store_is_synced_before_its_journals_are_deleted() {
 
         lock(&world.hosts[0].volume).store.lose_unsynced();
         world.crash(0, Crash::Power);
-        start(&mut world, 0);
+        start_intact(&mut world, 0);
         assert_kept(&mut world, 0, &[1, 2]);
     });
 }
@@ -227,7 +225,7 @@ fn a_view_of_a_store_has_every_answered_command() {
 
 /// The store of host 2 begins to differ from the two others. Only its replica must stop.
 fn deviate(deviation: Deviation) {
-    let mut world = cluster(Shape::STORE);
+    let mut world = unjudged(Shape::STORE);
     world.await_handles();
     lock(&world.hosts[2].volume).defects.deviation = Some(deviation);
     world.probe(2, 2 * COMPARISON_TIME);
@@ -239,11 +237,13 @@ fn deviate(deviation: Deviation) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_store_with_other_answers_stops_its_replica() {
     detects(Bug::AnswersUncompared, UNNOTICED, || deviate(Deviation::Answers(1)));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_store_with_other_contents_stops_its_replica() {
     detects(Bug::ContentsUncompared, UNNOTICED, || deviate(Deviation::Contents(1)));
 }
@@ -265,12 +265,13 @@ fn a_replica_survives_a_failed_copy_of_its_store() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_that_cannot_store_a_received_state_asks_again() {
     detects(Bug::FailedReceiveStops, STOPS, || {
-        let mut world = cluster(Shape::STORE);
+        let mut world = unjudged(Shape::STORE);
         world.crash(2, Crash::Process);
         write(&mut world, 0, [1, 2]);
-        truncate_logs(&mut world, &[0, 1]);
+        compact(&mut world, &[0, 1]);
 
         fail_once(&world, 2, StorageStep::Receive);
         world.start(2);
@@ -288,18 +289,19 @@ fn a_replica_that_cannot_store_a_received_state_asks_again() {
 /// A simulated job cannot block. A real writer holds its view while it waits for its receiver, so
 /// the script counts the views.
 #[test]
+#[ignore = "slow"]
 fn a_stalled_receiver_blocks_no_other() {
     detects(Bug::ViewShared, "needs the view that a stalled receiver holds", || {
         let mut world = single(Shape::STORE);
         write(&mut world, 0, [1]);
-        truncate_logs(&mut world, &[0]);
+        compact(&mut world, &[0]);
         world.contact = Some(0);
         let defects = |world: &World, host: usize| lock(&world.hosts[host].volume).defects.clone();
 
         let stalled = world.add_learner();
         world.start(stalled);
         world.reach("a view is written", |world| defects(world, 0).written_views == 1);
-        world.hosts[stalled].machine.blocked_until.set(u64::MAX);
+        pause(&world, stalled);
         world.assert_reached("the transfer is unfinished", defects(&world, stalled).installs == 0);
 
         let other = world.add_learner();

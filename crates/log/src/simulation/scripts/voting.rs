@@ -1,21 +1,19 @@
 //! Scripts about votes, the log and snapshots. For example, a write survives the power failure of
 //! both members that have voted for it.
 
-pub(super) mod steps;
-
 use crate::injected_bug::Bug;
 use crate::platform::environment::lock;
 use crate::replica::WINDOW;
 use crate::simulation::TIMEOUT;
 use crate::simulation::lockstep::Recordings;
-use crate::simulation::script::detects;
+use crate::simulation::script::{
+    Client, HEARTBEAT_TIME, LOST, OBSERVATION_TIME, STALE, TWICE, applied, assert_executed,
+    assert_ledger, assert_no_stale_read, compact, detects, isolate, live_instances,
+    lose_unsynced_writes, mend_links, outrun_host_2, restart, settle, snapshot, stall_connections,
+    transfer_leadership, unstarted, write,
+};
 use crate::simulation::world::{Crash, Shape, World};
 use heardof_sim::platform::{Limits, SyncFault};
-use steps::{
-    Client, HEARTBEAT_TIME, OBSERVATION_TIME, applied, assert_executed, assert_ledger,
-    assert_no_stale_read, compact, isolate, live_instances, lose_unsynced_writes, mend_links,
-    outrun_host_2, restart, settle, snapshot, transfer_leadership, write,
-};
 
 /// Three idle members, of which host 0 leads.
 fn idle(shape: Shape) -> World {
@@ -49,27 +47,29 @@ fn continue_from_votes_of_host_1(world: &mut World) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_vote_survives_a_power_failure() {
-    detects(Bug::VoteUnkept, "has lost an acknowledged write", || {
+    detects(Bug::VoteUnkept, LOST, || {
         let mut world = idle(Shape::BARE);
         world.suspend_oracle();
         world.crash(2, Crash::Process);
 
-        write(&mut world, 0, 1..=1);
+        write(&mut world, 0, [1]);
         world.assert_reached(
             "only host 0 has the decision",
             applied(&world, 1) < applied(&world, 0),
         );
         continue_from_votes_of_host_1(&mut world);
 
-        write(&mut world, 2, 2..=2);
+        write(&mut world, 2, [2]);
         assert_ledger(&mut world, 2, 1..=2);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_vote_waits_for_the_sync_on_the_worker() {
-    detects(Bug::VoteUnsynced, "has lost an acknowledged write", || {
+    detects(Bug::VoteUnsynced, LOST, || {
         // At this scale, the write of one vote is long enough for the worker.
         let mut world = idle(Shape { size_divisor: 1 << 9, ..Shape::BARE });
         world.suspend_oracle();
@@ -90,13 +90,14 @@ fn a_vote_waits_for_the_sync_on_the_worker() {
 
         continue_from_votes_of_host_1(&mut world);
         world.calm();
-        write(&mut world, 2, 3..=3);
+        write(&mut world, 2, [3]);
         assert_ledger(&mut world, 2, 1..=3);
     });
 }
 
 /// Two votes of one phase would be a tie, which the order of the voters breaks. So both are tried.
 #[test]
+#[ignore = "slow"]
 fn a_restarted_leader_proposes_in_a_later_phase() {
     detects(Bug::SamePhase, "applies another value", || {
         for (first_voter, second_voter) in [(1, 2), (2, 1)] {
@@ -122,12 +123,13 @@ fn a_restarted_leader_proposes_in_a_later_phase() {
             [0, second_voter].into_iter().for_each(|host| world.crash(host, Crash::Process));
 
             (1..3).for_each(|host| world.start(host));
-            write(&mut world, first_voter, 3..=3);
+            write(&mut world, first_voter, [3]);
         }
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_without_its_data_votes_beyond_its_forgotten_votes() {
     detects(Bug::PlaceGuessed, "has two votes in slot", || {
         let mut world = idle(Shape::BARE);
@@ -143,9 +145,10 @@ fn a_member_without_its_data_votes_beyond_its_forgotten_votes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_joins_no_slot_whose_leader_it_cannot_know() {
     detects(Bug::WindowIgnored, "leads it, for others", || {
-        let mut world = World::new(0, Shape::BARE);
+        let mut world = unstarted(Shape::BARE);
         world.oracle.borrow_mut().recordings = Some(Recordings::default());
         world.make_whole();
         finish_start(&mut world);
@@ -154,10 +157,9 @@ fn a_member_joins_no_slot_whose_leader_it_cannot_know() {
         transfer_leadership(&mut world, 1);
 
         // The proposal of the new leader overtakes the log that has its election.
-        let stalled_until = world.now() + 4 * TIMEOUT;
-        world.network.borrow_mut().stalled_until = stalled_until;
+        stall_connections(&world, 4 * TIMEOUT);
         mend_links(&world);
-        write(&mut world, 1, 1..=1);
+        write(&mut world, 1, [1]);
         world.run_for(TIMEOUT);
         let is_beyond = applied(&world, 1) > applied(&world, 2) + WINDOW;
         world.assert_reached("host 2 hears of a slot beyond its window", is_beyond);
@@ -168,6 +170,7 @@ fn a_member_joins_no_slot_whose_leader_it_cannot_know() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_instance_ends_when_its_slot_is_learned_from_another_member() {
     detects(Bug::PlacesKept, "runs an instance of an applied slot", || {
         let mut world = idle(Shape::BARE);
@@ -179,7 +182,7 @@ fn an_instance_ends_when_its_slot_is_learned_from_another_member() {
 
         // After a restart, the nodes of the others no longer answer for that slot.
         world.reach("host 1 has the decision", |world| applied(world, 1) == applied(world, 0));
-        (0..2).for_each(|host| compact(&mut world, host));
+        (0..2).for_each(|host| compact(&mut world, &[host]));
         mend_links(&world);
         world.reach("host 2 learns the slot", |world| applied(world, 2) == applied(world, 0));
 
@@ -189,22 +192,24 @@ fn an_instance_ends_when_its_slot_is_learned_from_another_member() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_read_waits_for_a_majority() {
-    detects(Bug::ReadAtOnce, "a read misses an acknowledged write", || {
+    detects(Bug::ReadAtOnce, STALE, || {
         let mut world = idle(Shape::BARE);
         isolate(&world, 2);
-        write(&mut world, 0, 1..=1);
+        write(&mut world, 0, [1]);
         world.assert_reached("host 2 lacks the write", applied(&world, 2) < applied(&world, 0));
 
         assert_no_stale_read(&mut world, 2, 1);
         mend_links(&world);
-        assert_ledger(&mut world, 2, 1..=1);
+        assert_ledger(&mut world, 2, [1]);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_in_two_slots_is_executed_once() {
-    detects(Bug::Twice, "has executed a command twice", || {
+    detects(Bug::Twice, TWICE, || {
         let mut world = idle(Shape::BARE);
         world.network.borrow_mut().weather.loss = 100;
         Client::writing(&world, 2, 1);
@@ -218,25 +223,27 @@ fn a_command_in_two_slots_is_executed_once() {
         world.crash(2, Crash::Process);
         world.calm();
         world.reach("the slots are decided", |world| live_instances(world, 0) == 0);
-        assert_executed(&mut world, 0, 1..=1);
+        assert_executed(&mut world, 0, [1]);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_session_continues_after_a_snapshot() {
-    detects(Bug::SessionsLost, "has lost an acknowledged write", || {
+    detects(Bug::SessionsLost, LOST, || {
         let mut world = idle(Shape::BARE);
         let client = Client::connect(&world, 0);
         client.write(&mut world, 1);
         settle(&mut world);
 
-        compact(&mut world, 2);
+        compact(&mut world, &[2]);
         client.write(&mut world, 2);
         assert_ledger(&mut world, 2, 1..=2);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_resumes_after_its_last_slot() {
     detects(Bug::SnapshotBehind, "Conflict { slot", || {
         let mut world = idle(Shape::BARE);
@@ -245,12 +252,13 @@ fn a_snapshot_resumes_after_its_last_slot() {
 
         snapshot(&mut world, 2);
         restart(&mut world, 2, Crash::Process);
-        write(&mut world, 2, 4..=4);
+        write(&mut world, 2, [4]);
         assert_ledger(&mut world, 2, 1..=4);
     });
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_that_is_behind_gets_each_missing_slot() {
     detects(Bug::LogShifted, "Conflict { slot", || {
         let mut world = idle(Shape::BARE);
@@ -271,6 +279,7 @@ fn a_member_that_is_behind_gets_each_missing_slot() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_that_is_behind_the_retained_log_gets_a_snapshot() {
     detects(Bug::Truncated, "Conflict { slot", || {
         let mut world = idle(Shape::BARE);

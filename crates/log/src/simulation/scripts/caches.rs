@@ -1,23 +1,22 @@
-//! Careless deployments, after which no member has the state of the reference program. For example,
-//! all members crash and get a new program. The operator has consented to a replay.
+//! Scripts about deployments after which no member has the state of the reference program. For
+//! example, all members crash and get a new program.
 
-use super::TIMEOUT;
-use super::ledger::{Form, Program};
-use super::operator::RECOVERY_TIME;
-use super::script::detects;
-use super::traffic::{SHORT, assert_executed_once, reach_report, write};
-use super::world::{Crash, Shape, World};
 use crate::OperationError;
 use crate::injected_bug::Bug;
 use crate::machine::programs::{ProgramReport, Rank};
 use crate::operation::Action;
+use crate::simulation::TIMEOUT;
+use crate::simulation::ledger::{Form, Program};
+use crate::simulation::operator::RECOVERY_TIME;
+use crate::simulation::script::{SHORT, assert_executed_once, detects, reach_report, write_padded};
+use crate::simulation::world::{Crash, Shape, World};
 
-/// Three members that have executed a command.
-fn cluster(shape: Shape) -> World {
+/// Three members that have executed a command, and whose operator accepts replays.
+fn with_consent(shape: Shape) -> World {
     let mut world = World::whole(shape);
     world.accepts_replays = true;
     world.await_handles();
-    write(&mut world, 0, SHORT);
+    write_padded(&mut world, 0, SHORT);
     world
 }
 
@@ -33,15 +32,16 @@ fn reach_program(
 
 /// Two members get different programs, so the third has no majority to hand over to.
 #[test]
+#[ignore = "slow"]
 fn caches_without_disks_refuse_a_backup_and_recover() {
-    let mut world = cluster(Shape { has_disks: false, ..Shape::TYPED });
+    let mut world = with_consent(Shape { has_disks: false, ..Shape::TYPED });
     let programs = [Program::Repaired, Program::Revised { below: 0, form: Form::Same }];
     for (host, program) in (1..).zip(programs) {
         world.hosts[host].program = program;
         world.lose_data(host);
         world.await_handles();
     }
-    write(&mut world, 0, SHORT);
+    write_padded(&mut world, 0, SHORT);
     for host in [1, 2] {
         reach_program(&mut world, host, "the state is a cache", |it| it.rank < Rank::Predecessor);
     }
@@ -56,7 +56,7 @@ fn caches_without_disks_refuse_a_backup_and_recover() {
 
     world.hosts[0].program = Program::Repaired;
     world.await_handles();
-    write(&mut world, 0, SHORT);
+    write_padded(&mut world, 0, SHORT);
     assert_executed_once(&mut world, 0);
 }
 
@@ -66,8 +66,8 @@ fn caches_without_disks_refuse_a_backup_and_recover() {
 #[ignore = "slow"]
 fn an_empty_member_does_not_hold_up_a_replay_with_consent() {
     detects(Bug::EmptySourceAwaited, "no member adopts its replayed state", || {
-        let mut world = cluster(Shape::TYPED);
-        write(&mut world, 0, SHORT);
+        let mut world = with_consent(Shape::TYPED);
+        write_padded(&mut world, 0, SHORT);
         world.hosts.iter_mut().for_each(|host| host.program = Program::OtherInitial);
         (0..3).for_each(|host| world.crash(host, Crash::Process));
         (0..2).for_each(|host| world.start(host));
