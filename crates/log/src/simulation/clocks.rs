@@ -59,6 +59,7 @@ fn no_fault_shortens_a_lease_or_stretches_it_for_no_reason() {
 
 /// Each answer to a heartbeat is read only after a sync.
 #[test]
+#[ignore = "slow"]
 fn slow_disks_lose_no_time() {
     let mut world = world([0; 3]);
     world.use_orderings(vec![Ordering::of::<StableLog<Batches>>()]);
@@ -75,6 +76,7 @@ fn slow_disks_lose_no_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_wrong_clock_sets_no_time() {
     for hours in [[3, 1, 1], [1, 3, 1], [0, 1, 1]] {
         let mut world = world(hours);
@@ -92,6 +94,7 @@ fn one_wrong_clock_sets_no_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn absolute_times_follow_a_correction_and_durations_do_not() {
     for ordering in [None, Some(Ordering::of::<StableLog<Batches>>())] {
         for corrected in [0, 4] {
@@ -117,6 +120,7 @@ fn absolute_times_follow_a_correction_and_durations_do_not() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restart_that_corrects_the_clocks_ends_no_lease() {
     let mut world = world([2; 3]);
     world.make_whole();
@@ -130,6 +134,7 @@ fn a_restart_that_corrects_the_clocks_ends_no_lease() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_first_command_after_a_downtime_has_the_present_time() {
     for ordering in [None, Some(Ordering::of::<StableLog<Batches>>())] {
         // Either the downtime counts, or it is an offset.

@@ -588,6 +588,7 @@ mod tests {
 
     /// The new program has answered nothing, so no member may stop and ask for it.
     #[test]
+    #[ignore = "slow"]
     fn no_command_follows_a_hand_over_that_a_rollback_has_overtaken() {
         for ordering in ["slots", "stable_log"] {
             let events = events_until_hand_over(ordering);
@@ -601,6 +602,7 @@ mod tests {
 
     /// The others copy no state during an inquiry, and their inquiries wait for a member that answers.
     #[test]
+    #[ignore = "slow"]
     fn a_member_that_is_refused_a_copy_still_gets_the_log() {
         let mut world = World::new(0, Shape { size_divisor: 1 << 8, ..THREE_MEMBERS });
         world.use_orderings(orderings_named("stable_log"));

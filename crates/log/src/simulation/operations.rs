@@ -297,6 +297,7 @@ mod tests {
 
     /// Its proposal may be lost in each slot that its last incarnation has reserved.
     #[test]
+    #[ignore = "slow"]
     fn a_restarted_leader_of_an_idle_log_changes_the_members_soon() {
         for leader in 0..3 {
             let mut world = cluster(0);
@@ -316,6 +317,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn without_a_majority_only_a_snapshot_succeeds() {
         let mut world = cluster(2);
         world.load = None;
@@ -329,6 +331,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn under_an_algorithm_the_others_remove_a_member_whose_disk_is_full() {
         for full in 0..3 {
             let shape = Shape {

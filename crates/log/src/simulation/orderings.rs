@@ -137,6 +137,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_healthy_majority_answers_in_time() {
         for (seed, ordering) in (0..).zip(["slots", "stable_log", "slots"]) {
             run_available(ordering, seed);

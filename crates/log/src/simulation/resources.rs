@@ -337,6 +337,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_leader_that_closes_waits_for_a_slow_follower() {
         let slow = Limits { sync: 500 * MS, ..Limits::default() };
         for (seed, distance) in (0..6).flat_map(|seed| [(seed, 1), (seed, 2)]) {

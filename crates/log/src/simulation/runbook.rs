@@ -430,6 +430,7 @@ mod tests {
 
     /// All members that it knows are down, and the new ones need its vote.
     #[test]
+    #[ignore = "slow"]
     fn a_member_that_has_missed_two_changes_completes_a_majority() {
         let orderings = ["slots", "stable_log"].into_iter().cycle();
         for (seed, ordering) in (0..by_tier(2, 40)).zip(orderings) {

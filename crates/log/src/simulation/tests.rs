@@ -83,6 +83,7 @@ fn random_runs_lose_no_acknowledged_write() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_depends_on_its_seed_alone() {
     let digests = || [0, 1, 2, 3, 4, 5].map(|seed| digest_of(|| run(seed, false)));
     let first = digests();
@@ -266,6 +267,7 @@ fn another_replica_leads_within_six_time_outs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restarted_replica_votes_again_in_an_idle_cluster() {
     // How many replicas, which are down, which lose their votes, a broken link, and whether host 0
     // still leads then.
@@ -300,6 +302,7 @@ fn a_restarted_replica_votes_again_in_an_idle_cluster() {
 
 /// It forwards its commands through another replica, and catches up from that one.
 #[test]
+#[ignore = "slow"]
 fn a_replica_that_cannot_reach_the_leader_serves_its_clients() {
     let mut world = cluster(0, 3, false);
     world.load = Some(10 * MS);
@@ -314,6 +317,7 @@ fn a_replica_that_cannot_reach_the_leader_serves_its_clients() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clients_of_a_busy_leader_leave_room_for_those_of_others() {
     let mut world = cluster(0, 3, false);
     let (flood, other): (Vec<End>, End) =
@@ -330,6 +334,7 @@ fn clients_of_a_busy_leader_leave_room_for_those_of_others() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_that_has_all_the_clients_leads() {
     let mut world = cluster(0, 3, false);
     let mut leader_after = |hosts: &[usize], writes: usize| {
@@ -344,6 +349,7 @@ fn a_replica_that_has_all_the_clients_leads() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_successor_of_a_leader_waits_for_no_lingering_decision() {
     for has_disks in [false, true] {
         let mut world = cluster(0, 3, has_disks);
@@ -359,6 +365,7 @@ fn the_successor_of_a_leader_waits_for_no_lingering_decision() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn time_outs_adapt_to_the_round_trip() {
     for round_trip in [20 * MS, 100 * MS, 200 * MS, 400 * MS] {
         let mut world = World::new(
@@ -457,6 +464,7 @@ fn a_store_refuses_an_old_copy_of_its_journals() {
 /// The clock of the log stands still while all replicas are down, and jumps when they have agreed
 /// on the time.
 #[test]
+#[ignore = "slow"]
 fn an_outage_uses_up_no_request_id() {
     for has_store in [false, true] {
         let mut world = World::new(

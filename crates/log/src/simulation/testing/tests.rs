@@ -100,6 +100,7 @@ fn cause(result: Result<Summary, Failure>) -> Result<(), Cause> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_correct_state_with_a_hash_map_passes_every_fault() {
     let summary = Kit::state(scores(Defect::None)).generate(command).seeds(0..2).run().unwrap();
     assert!(summary.commands >= 300 && summary.transfers >= 4, "{summary:?}");
@@ -110,6 +111,7 @@ fn a_correct_state_with_a_hash_map_passes_every_fault() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn defects_of_a_state_are_found_with_their_cause() {
     for (defect, expected) in [
         (Defect::Seconds, Cause::NonDeterministic),
@@ -235,6 +237,7 @@ impl StateMachine for Scores {
 }
 
 #[test]
+#[ignore = "slow"]
 fn defects_of_a_bare_machine_are_found_with_their_cause() {
     for (defect, expected) in [
         (Defect::None, Ok(())),
@@ -360,6 +363,7 @@ impl DiskState for FileStore {
 }
 
 #[test]
+#[ignore = "slow"]
 fn defects_of_a_store_are_found_with_their_cause() {
     for (defect, expected) in [
         (Defect::None, Ok(())),

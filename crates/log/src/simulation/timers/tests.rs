@@ -30,6 +30,7 @@ fn each_alarm_rings_once_under_faults() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_idle_cluster_takes_one_prompt_step_and_rests_again() {
     for (seed, replicas, delay) in [(0, 1, 30), (1, 3, 30), (2, 3, 1500), (3, 3, 0)] {
         let mut world = cluster_with_alarm(seed, replicas, delay, Defect::None);

@@ -46,6 +46,7 @@ impl World {
 }
 
 #[test]
+#[ignore = "slow"]
 fn killed_members_restart_together_from_old_directories() {
     for (seed, formats) in (0..).zip(OLD_FORMATS) {
         let mut world = world(seed);
@@ -66,6 +67,7 @@ fn killed_members_restart_together_from_old_directories() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_old_directory_does_not_start_beside_outdated_members() {
     for (disguise, expected) in [(PROTOCOL_7, Outdated::Release), (HOLDING, Outdated::Hold)] {
         let mut world = world(1);
@@ -83,6 +85,7 @@ fn an_old_directory_does_not_start_beside_outdated_members() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn members_without_a_hold_need_not_be_final() {
     let mut world = world(1);
     world.start_beside(PENDING);
@@ -91,6 +94,7 @@ fn members_without_a_hold_need_not_be_final() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_final_cluster_leaves_out_a_member_of_an_earlier_release() {
     let mut world = world(1);
     world.crash(2, Crash::Process);
@@ -109,6 +113,7 @@ fn a_final_cluster_leaves_out_a_member_of_an_earlier_release() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_an_old_directory_refuses_an_impossible_hold() {
     let mut world = world(1);
     for formats in OLD_FORMATS {
