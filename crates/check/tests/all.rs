@@ -24,7 +24,6 @@ mod sketch;
 mod sometimes;
 mod soundness;
 mod spellings;
-mod threads;
 mod tlc;
 mod transfer;
 mod trial;

@@ -9,4 +9,5 @@ mod listing;
 mod mutants;
 mod published;
 mod stable_log;
+mod threads;
 mod transfer;
