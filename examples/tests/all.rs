@@ -1,8 +1,8 @@
-//! The tests that use the libraries as a user's crate does, and start no example program.
+//! The tests that use the libraries as a user's crate does, and those of the example `kv`.
 
 mod archive;
-#[allow(dead_code, reason = "`programs.rs` uses the client")]
 mod http;
+mod kv;
 mod sql;
 #[path = "../../crates/cli/template/tests/verify.rs"]
 mod starter_verify;

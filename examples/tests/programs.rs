@@ -1,11 +1,10 @@
-//! The tests that start the example programs:
+//! The tests that start the example programs, except `kv`:
 //! `cargo test -p heardof-examples -F programs --test programs -- --include-ignored`.
 
 mod book;
 mod counter;
 mod http;
 mod inventory;
-mod kv;
 mod service;
 mod sqlite;
 mod starter;

@@ -5,6 +5,10 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+/// A client with only the number 0 is retained for one lifetime. This one paused for 33 lifetimes
+/// before its next request, so 0.2.0 had forgotten the first when it wrote the samples.
+const FORGOTTEN: (&str, u64) = ("slow", 0);
+
 /// The answer to each client and number.
 pub type Answered = BTreeMap<(String, u64), String>;
 
@@ -26,7 +30,8 @@ pub fn is_load(client: &str) -> bool {
 pub fn assert_answers(found: &Answered, expected: &Answered, retry: impl Fn(&str, u64) -> String) {
     for (id @ (client, number), answer) in expected {
         assert_eq!(found.get(id), Some(answer), "{id:?}");
-        if !expected.contains_key(&(client.clone(), number + 3)) {
+        let is_recent = !expected.contains_key(&(client.clone(), number + 3));
+        if is_recent && (client.as_str(), *number) != FORGOTTEN {
             assert_eq!(&retry(client, *number), answer, "a retry of {id:?}");
         }
     }
