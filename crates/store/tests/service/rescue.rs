@@ -70,7 +70,8 @@ fn one_disk_of_three_is_enough_to_go_on() {
     is_refused(&cluster, "2", "another process is already running");
     (0..3).for_each(|id| cluster.kill(id));
     is_refused(&cluster, "none", "a log to recover, found none");
-    is_refused(&cluster, "0", "a log of another replica");
+    // Replica 0 has had no majority since it lost its directory, and so has stored no log.
+    is_refused(&cluster, "0", "a log to recover, found none");
     succeeds(&mut recover(&cluster, "2"));
 
     cluster.replicas[2] = cluster.replica(2);
