@@ -8,13 +8,15 @@ use super::expression::Inference::{self, Expected, Open};
 use super::scope::{Place, Scope};
 use crate::tree::Part::Operand;
 use crate::tree::{Integer, Node, Part, Symbol, Ty, code, separated};
-use heardof_builtins::{Bound, Builtin, Effects, Owner, Parameter, Signature, Type};
+use heardof_builtins::{Bound, Builtin, Effects, HeardOfOp, Owner, Parameter, Signature, Type};
 
 /// The type parameters of a row, in order.
 const VARIABLES: [Type; 3] = [Type::A, Type::B, Type::C];
 
 /// The effects of the operations that are allowed in one place only.
 const PLACED: Effects = Effects::CHOICE.union(Effects::ANY_COORDINATOR);
+/// This operation is allowed only as a conjunct of a liveness predicate.
+pub(super) const IS_CALM: Builtin = Builtin::HeardOf(HeardOfOp::IsCalm);
 
 /// The types chosen for `VARIABLES`.
 type Substitution = [Option<Ty>; 3];
@@ -206,7 +208,9 @@ impl Generator {
         let mut candidates = vec![];
         for operation in super::operations() {
             let row = operation.signature();
-            if !admits(operation) || row.effects.intersects(Effects::ASSIGNS | PLACED) {
+            let is_placed =
+                operation == IS_CALM || row.effects.intersects(Effects::ASSIGNS | PLACED);
+            if !admits(operation) || is_placed {
                 continue;
             }
             let adapted = match (row.result, goal) {

@@ -4,6 +4,7 @@
 //! checkable profile also claims that no process misses a message, under a predicate that lets it
 //! miss one only if a random condition holds.
 
+use super::calls::IS_CALM;
 use super::expression::Inference::Expected;
 use super::scope::Scope;
 use super::{Generator, Profile};
@@ -92,13 +93,10 @@ impl Generator {
                 functions.push(self.spec_function(code!["property"], "unchanged", STATE, same));
             }
         }
-        if self.chance(5, 15) {
-            functions.push(self.spec_function(
-                code!["liveness"],
-                "good",
-                HEARD,
-                &Generator::predicate,
-            ));
+        let wants_calm = self.wanted.contains(&IS_CALM);
+        if self.chance(5, 15) || wants_calm {
+            let good = if wants_calm { Generator::calm_predicate } else { Generator::predicate };
+            functions.push(self.spec_function(code!["liveness"], "good", HEARD, &good));
             functions.push(self.spec_function(
                 code!["termination"],
                 "done",
@@ -136,6 +134,14 @@ impl Generator {
         }
         let body = body(self, &scope);
         self.marked(mark, name, separated(list, ", "), body)
+    }
+
+    fn calm_predicate(&mut self, scope: &Scope) -> Node {
+        let heard = *scope.variables.last().expect("a predicate has a parameter");
+        let rest = self.predicate(scope);
+
+        self.used.insert(IS_CALM);
+        self.loose(&Ty::Bool, code![heard, ".", IS_CALM.name(), "() && ", Operand(rest)])
     }
 
     fn marked(&mut self, mark: Vec<Part>, name: &str, parameters: Vec<Part>, body: Node) -> Node {
