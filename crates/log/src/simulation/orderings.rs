@@ -59,7 +59,6 @@ mod tests {
     fn random_runs_with_algorithms_lose_no_acknowledged_write() {
         let events = [
             "seals",
-            "seals for a member without votes",
             "returns to the slots",
             "rollouts with both orderings",
             "rollouts without the old ordering",

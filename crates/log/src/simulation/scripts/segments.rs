@@ -41,7 +41,11 @@ struct Roles {
 
 /// Three members that have applied one write in a segment of `stable_log`.
 fn ordered(segment_bytes: u64) -> World {
-    let mut world = unstarted(Shape::TYPED);
+    ordered_as(Shape::TYPED, segment_bytes)
+}
+
+fn ordered_as(shape: Shape, segment_bytes: u64) -> World {
+    let mut world = unstarted(shape);
     world.orderings = orderings_named("stable_log");
     for host in &world.hosts {
         host.machine.orderings.replace(stable_log(segment_bytes));
@@ -377,6 +381,22 @@ fn late_frames_of_a_deleted_segment_get_no_answer() {
         });
         assert!(!has_voted, "host 1 votes again in a deleted segment");
     });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_claim_admits_a_restarted_member_without_a_disk() {
+    let mut world = ordered_as(Shape { has_disks: false, ..Shape::TYPED }, LONG);
+    let voted_in = segment_at(&world, 2);
+
+    world.lose_data(2);
+    world.reach("the claim of host 2 is applied", |world| {
+        world.oracle.borrow().coverage.contains_key("applied claims of new directories")
+    });
+
+    world.reach("host 2 has a place", |world| world.hosts[2].view().votes_from.is_some());
+    assert!(world.hosts[2].view().votes_from > Some(voted_in), "host 2 votes in its old segment");
+    check_writes(&mut world, 2);
 }
 
 #[test]
