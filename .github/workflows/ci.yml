@@ -16,11 +16,11 @@ jobs:
   test:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        steps: ["", "tools readme docs outside package site page"]
+        steps: ["turn ${{ github.run_number }}", "setup readme docs outside package site page"]
     # Some tests mount file systems and create network namespaces.
     container:
       image: rust:1.95-bookworm

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! export HEARDOF_EARLIER=$(cargo run -p xtask -- earlier)
-//! cargo test -p heardof-store -p heardof-upgrade upgrade -- --ignored
+//! cargo test --test service --test rolling upgrade -- --ignored
 //! ```
 
 use crate::Fallible;

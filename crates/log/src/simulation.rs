@@ -107,6 +107,10 @@ pub use {
 
 use heardof_sim::platform::MS;
 
+/// `.cargo/rustc` reads this variable, so Cargo must build the tests again when it changes.
+#[cfg(test)]
+const _: Option<&str> = option_env!("HEARDOF_OPTIMISE_SIMULATION");
+
 /// The configured time-out of the replicas.
 const TIMEOUT: u64 = 50 * MS;
 /// Host k has the ports `PEER_PORT + k` and `CLIENT_PORT + k`.

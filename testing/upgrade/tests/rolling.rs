@@ -1,7 +1,7 @@
 //! A rolling upgrade from the last release under load, and the way back. The programs in `src` are
 //! the replicas, and describe the lines that they read and print.
 //!
-//! `HEARDOF_EARLIER=$(cargo run -p xtask -- earlier) cargo test -p heardof-upgrade -- --ignored`
+//! `.ci/run upgrades`
 
 use heardof_net::reserve_addresses;
 use heardof_test_support::{by_tier, deliberate_delay, earlier_program, wait_until};

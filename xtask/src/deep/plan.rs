@@ -199,8 +199,10 @@ fn repetitions(cargo: &Cargo) -> Works {
     // The slow tests are written for their own profile, and `.cargo/rustc` optimises the
     // simulations. CI runs those that need a tool or a privilege, so here they may print NOT TESTED.
     let test = |rest| {
-        let mut command = cargo.command(&format!("test --locked --profile slow --tests {rest}"));
-        command.env("HEARDOF_DEEP", "1").env("CI", "false");
+        let mut command =
+            cargo.command(&format!("test --locked --profile slow -F programs {rest}"));
+        command.env("HEARDOF_DEEP", "1").env("HEARDOF_OPTIMISE_SIMULATION", "1");
+        command.env("CI", "false");
         command.env("HEARDOF_EARLIER", cargo.root.join(earlier::DIRECTORY));
         command
     };
@@ -208,8 +210,10 @@ fn repetitions(cargo: &Cargo) -> Works {
     vec![
         solver(cargo),
         ("earlier".into(), Work::Setup(cargo.command("run --quiet -p xtask -- earlier"))),
-        ("build".into(), Work::Setup(test("--no-run"))),
-        ("test".into(), Work::Test(test("--no-fail-fast -- --ignored"))),
+        ("build".into(), Work::Setup(test("--tests --no-run"))),
+        ("test".into(), Work::Test(test("--tests --no-fail-fast -- --ignored"))),
+        ("native".into(), Work::Test(test("--test native -- --ignored"))),
+        ("rolling".into(), Work::Test(test("--test rolling -- --ignored"))),
     ]
 }
 
