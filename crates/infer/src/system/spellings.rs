@@ -8,6 +8,7 @@ use crate::scale::Scale;
 use crate::survey::Survey;
 use heardof_core::ir::adversary;
 use heardof_core::typed::Typed;
+use heardof_test_support::by_tier;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -90,17 +91,14 @@ fn differences(name: &str) -> Vec<String> {
     found
 }
 
+/// A design can take a minute, so only the deep tier has all of them.
 #[test]
 #[ignore = "slow"]
-fn redlock_has_the_same_atoms_in_every_spelling() {
-    assert_eq!(differences("redlock.rs"), [""; 0]);
-}
+fn designs_have_the_same_atoms_in_every_spelling() {
+    let files = std::fs::read_dir(SUITE).unwrap().map(|it| it.unwrap().file_name());
+    let files = files.map(|it| it.into_string().unwrap()).filter(|it| it.ends_with(".rs"));
+    let names = by_tier(vec!["redlock.rs".to_string()], files.collect());
 
-#[test]
-#[ignore = "slow"]
-fn all_designs_have_the_same_atoms_in_every_spelling() {
-    let names = std::fs::read_dir(SUITE).unwrap().map(|it| it.unwrap().file_name());
-    let names = names.filter_map(|it| it.into_string().ok()).filter(|it| it.ends_with(".rs"));
-    let found = Vec::from_iter(names.flat_map(|name| differences(&name)));
+    let found = Vec::from_iter(names.iter().flat_map(|name| differences(name)));
     assert!(found.is_empty(), "{found:#?}");
 }
